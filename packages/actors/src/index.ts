@@ -48,6 +48,7 @@ export {
   type Sender,
   type StoredList,
 } from "./kernel/definition/durable-storage.js";
+export { followList } from "./kernel/definition/follow-list.js";
 export {
   ActorId,
   type AnyActorRef,

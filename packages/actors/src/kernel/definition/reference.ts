@@ -8,6 +8,7 @@ import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
 import { inScope, type OutputScope, outputScope } from "../interception/output-scope.js";
 import { type CallerTime, StreamReader } from "./stream-reader.js";
+import { StreamResumption } from "./stream-resumption.js";
 
 /** Identifies an actor: a name on one incarnation of a node. */
 export class ActorId {
@@ -290,7 +291,10 @@ export function readerOf(ref: Reference, name: string, call: () => Promise<unkno
     const likelyClass = shapesByPrototype.get(Object.getPrototypeOf(ref))?.className ?? undefined;
     target.tallyOf?.(name, likelyClass)?.failed(target.id.name, error, false);
   };
-  return new StreamReader(name, async () => targetOf((await call()) as AnyActorRef), ref[OPTIONS], countFailure);
+  const open = async () => targetOf((await call()) as AnyActorRef);
+  // A reference that is bound to one node cannot find the next instance.
+  const resumption = target instanceof ActorTarget ? undefined : new StreamResumption(target, name);
+  return new StreamReader(name, open, ref[OPTIONS], countFailure, resumption);
 }
 
 function callIn(scope: OutputScope, ref: Reference, method: string, args: unknown[]): Promise<unknown> {

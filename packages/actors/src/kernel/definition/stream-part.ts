@@ -1,10 +1,24 @@
+import { Refusal } from "../errors/actor-error.js";
+
 /** How long a reader waits for the next value in one request, in milliseconds. */
 export const READ_MS = 20_000;
+
+/** Where a stream that follows a list resumes. */
+export interface ListCursor {
+  /** Tells the list from a later one of the same name. Empty while the list does not exist. */
+  readonly generation: string;
+  /** The first entry that the generator is not done with. */
+  readonly position: number;
+  /** Number of values that the reader has of that entry. */
+  readonly taken: number;
+}
 
 /** Values of a stream. */
 export interface StreamPart {
   readonly values: readonly unknown[];
   readonly isDone: boolean;
+  /** The place after these values, if the stream follows a list and its reader can resume. Since protocol 1.11. */
+  readonly cursor?: ListCursor;
 }
 
 /**
@@ -17,6 +31,11 @@ export interface LastPart extends StreamPart {
   readonly after?: number;
   /** The message of the reader's error, if the actor has stopped. */
   readonly stopped?: string | undefined;
+}
+
+export function cannotResume(method: string): Refusal {
+  const why = "the method did not reach followList when it ran again. Entries may be missing, so open a new stream";
+  return new Refusal("INVALID_ACTOR", `The stream ${method} cannot resume: ${why}.`);
 }
 
 /** Whether a method has returned a generator. */

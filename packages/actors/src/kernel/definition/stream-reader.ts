@@ -4,6 +4,7 @@ import { ActorError, begun, isActorError, isUnwritten } from "../errors/actor-er
 import { withFrames } from "../errors/caller-stack.js";
 import { CallerContext } from "../interception/call-context.js";
 import { type LastPart, READ_MS, type StreamPart } from "./stream-part.js";
+import type { StreamResumption } from "./stream-resumption.js";
 
 /** Size of the values that are requested at once, in bytes. As many again can wait for the reader. */
 const CREDIT_BYTES = 128 * 1024;
@@ -47,6 +48,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   readonly #options: ReadOptions | undefined;
   /** Called if the open stream fails. A stream that ends with its actor or by its signal has not failed. */
   readonly #onFailure: ((error: unknown) => void) | undefined;
+  readonly #resumption: StreamResumption | undefined;
   /** The `AsyncLocalStorage` context in which the method was called. All requests are made in it. */
   readonly #scope = new CallerContext();
   /** Has the stack of the call. Requests run ahead of the reader, so nothing may await the one that fails. */
@@ -79,7 +81,9 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     open: () => Promise<CallSource>,
     options: ReadOptions | undefined,
     onFailure?: (error: unknown) => void,
+    resumption?: StreamResumption,
   ) {
+    this.#resumption = resumption;
     this.#onFailure = onFailure;
     this.#method = method;
     this.#open = open;
@@ -124,9 +128,13 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
     try {
       if (!this.#isDone || this.#at < this.#values.length) signal?.throwIfAborted();
       while (this.#at >= this.#values.length) {
-        if (this.#failure !== undefined) throw this.#failure;
-        if (this.#isDone) return { done: true, value: undefined };
-        await this.#receive();
+        try {
+          if (this.#failure !== undefined) throw this.#failure;
+          if (this.#isDone) return { done: true, value: undefined };
+          await this.#receive();
+        } catch (error) {
+          await this.#resumeAfter(error);
+        }
       }
     } catch (error) {
       if (this.#isClosed && !signal?.aborted) return { done: true, value: undefined };
@@ -140,6 +148,21 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
       throw signal?.aborted ? named : withFrames(named, this.#place);
     }
     return { done: false, value: this.#values[this.#at++] };
+  }
+
+  /** Makes the next request open the stream again. @throws the error, unless the stream can resume after it */
+  async #resumeAfter(error: unknown): Promise<void> {
+    const [signal, source] = [this.#options?.signal, this.#opened];
+    if (this.#isClosed || signal?.aborted || !this.#resumption?.survives(error, source !== undefined)) throw error;
+    if (!hasEnded(error)) void this.#end(this.#source);
+    this.#source = undefined;
+    this.#opened = undefined;
+    this.#requested = undefined;
+    this.#failure = undefined;
+    this.#count = 0;
+    this.#isDone = false;
+    await this.#resumption.pause(signal);
+    signal?.throwIfAborted();
   }
 
   /** Errors of requests name the method that the program has called, instead of the one of the source. */
@@ -156,12 +179,14 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
 
   async #receive(): Promise<void> {
     this.#requested ??= this.#opened === undefined ? this.#begin() : this.#request(this.#opened);
-    const { isDone, values } = await this.#requested.catch((error: unknown) => this.#rest(error));
+    const part = await this.#requested.catch((error: unknown) => this.#rest(error));
+    const { isDone, values } = part;
     this.#requested = undefined;
     if (this.#isClosed) {
       this.#options?.signal?.throwIfAborted();
       return;
     }
+    this.#resumption?.received(part, this.#opened?.time?.clock);
     this.#values = values;
     this.#count += values.length;
     this.#at = 0;
@@ -171,6 +196,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
 
   /** The end of a stream whose read has failed. @throws the error of the read, unless the last part replaces it */
   async #rest(error: unknown): Promise<StreamPart> {
+    if (this.#resumption?.cursor) throw error;
     const last = hasEnded(error) ? await this.#last : undefined;
     if (last?.after !== this.#count || (last.stopped === undefined && !last.isDone)) throw error;
     if (last.stopped !== undefined && !this.#isClosed) {
@@ -179,7 +205,7 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
         method: "read",
       });
     }
-    return { values: last.values, isDone: true };
+    return { ...last, isDone: true };
   }
 
   /**
@@ -209,7 +235,8 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   #request(source: CallSource, credit = CREDIT_BYTES): Promise<StreamPart> {
     this.#opened = source;
     this.#calledAt = source.time?.clock.now() ?? 0;
-    const requested = this.#read(source, [credit], REQUEST_MS);
+    const args = this.#resumption === undefined ? [credit] : [credit, false, this.#resumption.cursor];
+    const requested = this.#read(source, args, REQUEST_MS);
     // The reader gets the error when it asks for the values.
     void requested
       .catch(() => ({ isDone: true }))
@@ -241,8 +268,13 @@ export class StreamReader implements AsyncIterableIterator<unknown, undefined> {
   async #close(): Promise<void> {
     const isOpen = !this.#isClosed && !this.#isDone;
     this.#isClosed = true;
+    this.#resumption?.cancel();
+    if (isOpen) await this.#end(this.#source);
+  }
+
+  async #end(opening: Promise<CallSource> | undefined): Promise<void> {
     try {
-      const source = isOpen ? await this.#source : undefined;
+      const source = await opening;
       await this.#scope.runInAsyncScope(() => source?.call("end", [], undefined));
     } catch {
       // The generator has ended, or its node is gone.

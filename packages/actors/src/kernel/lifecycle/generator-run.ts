@@ -1,9 +1,11 @@
 import { detached, type Timer } from "@rollcall/core";
 import type { CellStorage } from "../calls/delivery.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
+import { cannotResume } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import type { CallerContext } from "../interception/call-context.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
+import { StreamProgress } from "./stream-progress.js";
 
 /** Time that a generator has to end after its signal has aborted, in milliseconds. */
 const END_MS = 2_000;
@@ -39,6 +41,9 @@ export class GeneratorRun implements OpenStream {
   isComplete = false;
   /** The reader's error, if the actor has stopped before the generator ended. */
   interruption: Refusal | undefined;
+  /** Undefined if the actor has no storage. */
+  readonly progress: StreamProgress | undefined;
+  readonly #scope: CallerContext;
   readonly #generator: AsyncGenerator;
   readonly #context: GeneratorRunContext;
   readonly #controller = new AbortController();
@@ -48,6 +53,9 @@ export class GeneratorRun implements OpenStream {
   constructor(generator: AsyncGenerator, context: GeneratorRunContext) {
     this.#generator = generator;
     this.#context = context;
+    const { actor, method, scope } = context;
+    this.progress = actor.storage && new StreamProgress(method, this.signal, actor.storage);
+    this.#scope = this.progress?.extend(scope) ?? scope;
     this.ended = new Promise((resolve) => {
       this.#onEnded = resolve;
     });
@@ -56,6 +64,10 @@ export class GeneratorRun implements OpenStream {
 
   get signal(): AbortSignal {
     return this.#controller.signal;
+  }
+
+  get isResumable(): boolean {
+    return this.progress?.cursor !== undefined;
   }
 
   /** Lets the generator produce one value. */
@@ -74,7 +86,7 @@ export class GeneratorRun implements OpenStream {
     const durable =
       storage &&
       produced.then(
-        (result) => storage.pass(result),
+        (result) => this.#pass(result, storage),
         async (error: unknown) => Promise.reject(await storage.pass(error)),
       );
     const settled = (durable ?? produced).then(settle, (error) =>
@@ -88,7 +100,7 @@ export class GeneratorRun implements OpenStream {
     if (this.#onEnded === undefined || this.interruption !== undefined) return;
     const { actor, method, streams } = this.#context;
     // A stream that has not begun is opened again, and an aborted stream has no reader.
-    if (this.hasBegun && !this.signal.aborted) streams.countCut(method);
+    if (this.hasBegun && !this.signal.aborted && !this.isResumable) streams.countCut(method);
     const message = `${actor.name} has stopped or moved, which ended its stream ${method}. Open the stream again.`;
     this.interruption = new Refusal("ACTOR_STOPPED", message, { method });
     this.abort(this.interruption);
@@ -109,9 +121,18 @@ export class GeneratorRun implements OpenStream {
     void returned.catch(failed).then(() => this.#end());
   }
 
+  #pass(
+    result: IteratorResult<unknown>,
+    storage: CellStorage,
+  ): IteratorResult<unknown> | Promise<IteratorResult<unknown>> {
+    if (result.done && this.progress?.isReplaying) throw cannotResume(this.#context.method);
+    // The source holds the values of a resumable stream a part at a time. One value for each commit could not keep up.
+    return this.isResumable && !result.done ? result : storage.pass(result);
+  }
+
   #resume<T>(resume: () => T): T {
-    const { actor, scope, streams } = this.#context;
-    return scope.runInAsyncScope(streams.resume<T>, streams, actor, this.signal, resume);
+    const { actor, streams } = this.#context;
+    return this.#scope.runInAsyncScope(streams.resume<T>, streams, actor, this.signal, resume);
   }
 
   #giveUp(): void {

@@ -1,5 +1,7 @@
 /** A generator of an actor that has not ended. */
 export interface OpenStream {
+  /** Whether the reader opens the stream again by itself, so that its end loses nothing. */
+  readonly isResumable?: boolean;
   /** The actor stops: aborts the signal of the generator, and ends it. */
   interrupt(): void;
 }
@@ -12,6 +14,7 @@ export interface Streaming {
 
 /** The streams of a node that shuts down. */
 export interface DrainingStreams {
+  /** Resumable streams do not count. */
   readonly hasOpen: boolean;
   /** By method, the number of streams that have ended because their actor stopped. */
   readonly cut: ReadonlyMap<string, number>;
@@ -25,7 +28,14 @@ export class OpenStreams implements DrainingStreams {
   #running: { readonly actor: Streaming; readonly signal: AbortSignal } | undefined;
 
   get hasOpen(): boolean {
-    return this.#byActor.size > 0;
+    for (const actor of this.#byActor.keys()) if (this.holds(actor)) return true;
+    return false;
+  }
+
+  /** Whether a stop of the actor would cut a stream. */
+  holds(actor: Streaming): boolean {
+    for (const { isResumable } of this.#byActor.get(actor) ?? []) if (!isResumable) return true;
+    return false;
   }
 
   countCut(method: string): void {

@@ -2,7 +2,7 @@ import { DeadlineTimer, sleep } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { unknownActor } from "../calls/call-errors.js";
 import { DistributedActor } from "../definition/distributed-actor.js";
-import { type LastPart, READ_MS, type StreamPart } from "../definition/stream-part.js";
+import { type LastPart, type ListCursor, READ_MS, type StreamPart } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import { sizeOf } from "../values/check-size.js";
 import type { ActorServices } from "./actor-services.js";
@@ -17,6 +17,8 @@ const FIRST_READ_MS = 5_000;
 const BYTES_PER_SIZE = 4;
 /** Number of promises after which a generator that does not wait for anything has yielded its next value. */
 const READY_AFTER = 6;
+/** The same for a generator that follows a list, which may filter a page of entries or take the next from the cache. */
+const FOLLOWER_READY_AFTER = 256;
 /** Number of turns of the event loop for which a value waits for further ones, at most. */
 const TURNS_OF_PART = 2;
 
@@ -34,6 +36,10 @@ export class StreamSource extends DistributedActor.with("read", "end") {
   #next: Step | undefined;
   /** Number of values that reads have taken. */
   #taken = 0;
+  /** Whether the reader has a cursor. It needs one at once, also if the list has no entry for it. */
+  #hasSentCursor = false;
+  /** Whether a value was taken that may tell of unconfirmed writes. */
+  #needsCommit = false;
 
   /** @param reader the node that reads; undefined if it is this one */
   constructor(run: GeneratorRun, services: ActorServices, reader: UniqueNode | undefined) {
@@ -61,9 +67,27 @@ export class StreamSource extends DistributedActor.with("read", "end") {
    *
    * @param credit their size, in bytes, after which to stop
    * @param isLast asks for the {@link LastPart} instead
+   * @param cursor where to resume; null if the reader has no cursor yet, and undefined if it cannot resume
    */
-  async read(credit: number, isLast?: boolean): Promise<StreamPart> {
-    if (isLast === true) return await this.#last();
+  async read(credit: number, isLast?: boolean, cursor?: ListCursor | null): Promise<StreamPart> {
+    if (isLast === true) return this.#withCursor(await this.#last());
+    const { hasBegun, progress } = this.#run;
+    if (!hasBegun && cursor !== undefined) progress?.resumeAt(cursor);
+    const part = await this.#take(credit);
+    // A request without credit only keeps the stream open, and the reader ignores its response.
+    if (credit === 0 || progress?.cursor === undefined) return part;
+    const needsCommit = this.#needsCommit;
+    this.#needsCommit = false;
+    this.#hasSentCursor = true;
+    return needsCommit ? await progress.storage.pass(this.#withCursor(part)) : this.#withCursor(part);
+  }
+
+  #withCursor<Part extends StreamPart>(part: Part): Part {
+    const cursor = this.#run.progress?.cursor;
+    return cursor === undefined ? part : { ...part, cursor };
+  }
+
+  async #take(credit: number): Promise<StreamPart> {
     const { clock, turns } = this.#services.node;
     const run = this.#run;
     this.#forsaken.ringAt(clock.now() + FORSAKEN_MS);
@@ -77,7 +101,8 @@ export class StreamSource extends DistributedActor.with("read", "end") {
       this.#next ??= run.next();
       const step = this.#next;
       // What is ready now goes along.
-      for (let ticks = 0; ticks < READY_AFTER && !step.isSettled; ticks++) await undefined;
+      const readyAfter = run.isResumable ? FOLLOWER_READY_AFTER : READY_AFTER;
+      for (let ticks = 0; ticks < readyAfter && !step.isSettled; ticks++) await undefined;
       if (!step.isSettled && values.length === 0) await this.#wait(step);
       if (run.signal.aborted) continue;
       if (!step.isSettled || (step.result === undefined && values.length > 0)) break;
@@ -91,6 +116,8 @@ export class StreamSource extends DistributedActor.with("read", "end") {
       // A value that is too large or cannot be sent would take the earlier ones of its part along.
       if (values.length > 0 && (left < 0 || !this.#services.isSendable(value))) break;
       this.#next = undefined;
+      if (run.progress?.take() === false) continue;
+      this.#needsCommit ||= run.isResumable && value !== run.progress?.entry;
       this.#taken++;
       if (values.push(value) === 1) firstTurn = turns.turn;
     }
@@ -105,7 +132,10 @@ export class StreamSource extends DistributedActor.with("read", "end") {
 
   /** Waits for the next value, but only so long that the reader does not take this node for dead. */
   async #wait({ settled }: Step): Promise<void> {
+    const { isResumable, progress } = this.#run;
+    if (isResumable && !this.#hasSentCursor) return;
     const over = new AbortController();
+    if (progress !== undefined) progress.onResumable = () => over.abort();
     const signal = AbortSignal.any([over.signal, this.#run.signal]);
     await Promise.race([settled, sleep(this.#services.node.clock, READ_MS, signal)]);
     over.abort();
@@ -149,7 +179,7 @@ export class StreamSource extends DistributedActor.with("read", "end") {
   #takeRest(): unknown[] {
     const result = this.#next?.result;
     this.#next = undefined;
-    return result?.done === false ? [result.value] : [];
+    return result?.done === false && !this.#run.isResumable ? [result.value] : [];
   }
 
   #close(reason: Refusal): void {

@@ -13,6 +13,8 @@ export interface Span {
   readonly isReverse?: boolean;
 }
 
+type PageSource = Pick<Pages, "read" | "unreadable">;
+
 const endOf = ({ entries, from }: Page) => from + entries.length;
 
 /** Parses only the full pages that overlap the span, because a record can have megabytes of them. */
@@ -30,12 +32,12 @@ function entriesInRecord({ full, paged, tail }: ListHead, from: number, to: numb
 
 /** Finds and loads the pages of one head. The head has no index of them, because that would grow with the list. */
 export class ListReader {
-  readonly #pages: Pages;
+  readonly #pages: PageSource;
   readonly #list: ListHead;
   readonly #loaded = new Map<number, Promise<Page>>();
   #ahead = AHEAD.first;
 
-  constructor(pages: Pages, list: ListHead) {
+  constructor(pages: PageSource, list: ListHead) {
     this.#pages = pages;
     this.#list = list;
   }
@@ -55,6 +57,16 @@ export class ListReader {
     if (from <= last)
       for await (const page of isReverse ? this.#walk(last, from) : this.#walk(from, last)) yield clip(page);
     if (!isReverse && to > paged) yield inRecord();
+  }
+
+  /** The entries from a position to the end of their page. Loads no page ahead. */
+  async restOfPage(position: number): Promise<Page["entries"]> {
+    const list = this.#list;
+    const page =
+      position < list.paged
+        ? await this.#load(await this.find(position), 0)
+        : entriesInRecord(list, position, position + 1);
+    return withReplaced(page, new Map(list.replaced)).entries.slice(position - page.from);
   }
 
   /**

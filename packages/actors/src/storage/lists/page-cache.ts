@@ -1,0 +1,68 @@
+import { type ActorError, sizeOf } from "../../kernel/index.js";
+import type { Page, Pages } from "./pages.js";
+
+const MAX_BYTES = 8 * 1024 * 1024;
+
+interface CachedPage {
+  readonly generation: string;
+  readonly page: Promise<Page>;
+  /** 0 while the page loads. */
+  bytes: number;
+}
+
+const caches = new WeakMap<Pages, PageCache>();
+
+/** The pages that the followers of one type's lists have used last. Followers share each load. */
+export class PageCache {
+  readonly #pages: Pages;
+  /** The least recently used page is the first. */
+  readonly #cached = new Map<string, CachedPage>();
+  #bytes = 0;
+
+  static of(pages: Pages): PageCache {
+    const cache = caches.get(pages) ?? new PageCache(pages);
+    caches.set(pages, cache);
+    return cache;
+  }
+
+  private constructor(pages: Pages) {
+    this.#pages = pages;
+  }
+
+  read(generation: string, number: number): Promise<Page> {
+    const key = `${generation}.${number}`;
+    const cached = this.#cached.get(key) ?? this.#load(key, generation, number);
+    this.#cached.delete(key);
+    this.#cached.set(key, cached);
+    return cached.page;
+  }
+
+  unreadable(generation: string, number: number): ActorError {
+    return this.#pages.unreadable(generation, number);
+  }
+
+  forget(generation: string): void {
+    for (const [key, cached] of this.#cached) if (cached.generation === generation) this.#drop(key, cached);
+  }
+
+  #load(key: string, generation: string, number: number): CachedPage {
+    const cached = { generation, page: this.#pages.read(generation, number), bytes: 0 };
+    const loaded = ({ entries }: Page) => {
+      if (this.#cached.get(key) !== cached) return;
+      cached.bytes = sizeOf(entries);
+      this.#bytes += cached.bytes;
+      for (const oldest of this.#cached) {
+        if (this.#bytes <= MAX_BYTES) break;
+        this.#drop(...oldest);
+      }
+    };
+    cached.page.then(loaded, () => this.#drop(key, cached));
+    return cached;
+  }
+
+  #drop(key: string, cached: CachedPage): void {
+    if (this.#cached.get(key) !== cached) return;
+    this.#cached.delete(key);
+    this.#bytes -= cached.bytes;
+  }
+}
