@@ -66,6 +66,7 @@ export {
   targetOf,
   UNSENDABLE_POOL,
 } from "./definition/reference.js";
+export type { ListCursor } from "./definition/stream-part.js";
 export type { TaskControl, TaskRun } from "./definition/tasks.js";
 export { integer, list, text, type WireContext, WireTypes } from "./definition/wire-types.js";
 export { CHAIN_TOPIC } from "./diagnosis/call-chains.js";
@@ -115,6 +116,7 @@ export {
 export { LocalActors } from "./lifecycle/local-actors.js";
 export type { DrainingStreams } from "./lifecycle/open-streams.js";
 export { movingWork, SlowHooks } from "./lifecycle/slow-hooks.js";
+export { streamProgress } from "./lifecycle/stream-progress.js";
 export { HungTasks } from "./retries/hung-tasks.js";
 export { type Attempts, afterFailure, afterInterruption, begunAttempt, LAST_RETRY_MS } from "./retries/retry-policy.js";
 export { type Task, WorkLimit } from "./retries/work-limit.js";

@@ -114,6 +114,11 @@ export class ActorCell implements Work {
     return this.#active > 0 || this.#isHookRunning;
   }
 
+  /** @internal Whether a stop would cut a stream that its reader cannot resume. */
+  get isHeldByStream(): boolean {
+    return this.#owner.streams.holds(this);
+  }
+
   /** Number of open streams. */
   get streams(): number {
     return this.#owner.streams.count(this);

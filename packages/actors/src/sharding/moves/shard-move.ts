@@ -198,7 +198,7 @@ export class ShardMove {
   }
 
   #streaming(): Activation | undefined {
-    return [...this.#shard.residents.values()].find(({ cell }) => cell.streams > 0 && !cell.isStopping);
+    return [...this.#shard.residents.values()].find(({ cell }) => cell.isHeldByStream && !cell.isStopping);
   }
 
   #waitsForStreams(): boolean {

@@ -19,6 +19,7 @@ import { Contents } from "../gate/contents.js";
 import type { OpenRecord } from "../gate/open-record.js";
 import { OutputGate, Turn } from "../gate/output-gate.js";
 import type { LiveBytes } from "../io/live-bytes.js";
+import { ListFeed } from "../lists/list-feed.js";
 import { DurableHandle } from "./durable-handle.js";
 import { Footprint, overheadOf } from "./footprint.js";
 import { type Migration, migrate } from "./migrations.js";
@@ -226,6 +227,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   protected sectionsChanged(): void {
     this.sectionTasks.review();
+    ListFeed.changed(this);
   }
 
   #noteTimeout(): void {

@@ -3,6 +3,7 @@ import { ActorError, type Stored, type StoredList } from "../../kernel/index.js"
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
 import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
+import { follow } from "./list-follower.js";
 import {
   appended,
   emptyList,
@@ -116,6 +117,11 @@ export class ListHandle<Entry> implements StoredList<Entry> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Entry> {
     for await (const [, entry] of this.entries()) yield entry;
+  }
+
+  follow(from: number): AsyncGenerator<[number, Entry]> {
+    const list = { actor: this.#access.actor, name: this.#name, pages: this.#rules.pages, end: this.end };
+    return follow({ ...list, decode: (entry) => this.#decode(entry) }, from);
   }
 
   trim(keep: number): void {
