@@ -8,6 +8,7 @@ import { isExpectedError } from "./expected-error.js";
 /** The classes with which JavaScript and Node.js report a bug. By name, because Jest runs programs in another realm. */
 const BUGS = /^(Type|Reference|Range|Syntax|URI|Eval|Assertion)Error$/;
 const THREW = "a method of an actor threw an error";
+const CALLBACK_THREW = "a callback of an actor threw an error";
 /** The pause between two lines about the same kind of error, in milliseconds. */
 const PAUSE_MS = 60_000;
 /** Maximum number of kinds that are remembered. The oldest is dropped first. */
@@ -39,6 +40,20 @@ export class ErrorLog {
       this.#note(thrower, thrown);
     } catch {
       // A proxy that cannot be read has no stack to log. Its caller is told.
+    }
+  }
+
+  /** Logs the error of a timer or a listener, also an expected one, because no caller gets it. Never throws. */
+  noteUncaught({ actor, actorClass, method: callback }: Thrower, err: unknown): void {
+    const details = { ...(entityOf(actor) ?? { actor: titleOf(actor) }), callback };
+    try {
+      const stack = framesOf(Object(err));
+      const repeated = this.#count(`${actorClass} ${callback} ${Object(err).constructor?.name} ${stack[0]}`);
+      if (repeated === undefined) return;
+      this.#node.logger.error({ ...details, err, stack, ...(repeated > 0 && { repeated }) }, CALLBACK_THREW);
+    } catch {
+      // The callback has thrown a proxy that cannot be read.
+      this.#node.logger.error(details, CALLBACK_THREW);
     }
   }
 

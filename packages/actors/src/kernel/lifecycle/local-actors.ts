@@ -213,6 +213,10 @@ export class LocalActors implements CalledActors, CellOwner {
     this.#errors.note({ actor, actorClass: className, method }, thrown);
   }
 
+  callbackThrew({ group, name }: ActorCell, callback: string, error: unknown): void {
+    this.#errors.noteUncaught({ actor: name, actorClass: group.table.className, method: callback }, error);
+  }
+
   #methodThrew({ group, name }: ActorCell, method: string, error: unknown): unknown {
     this.logThrown(name, group.table, method, error);
     return withOuterCall(error, name, method);
@@ -315,11 +319,12 @@ class SpawnedContext implements KeyedActorContext {
   }
 
   get signal(): AbortSignal {
-    return this.#cell.signal ?? NEVER;
+    const { signal } = this.#cell;
+    return signal === undefined ? NEVER : this.#cell.guardSignal(signal);
   }
 
   get clock(): Clock {
-    return this.#cell.storage?.clock ?? this.#runtime.node.clock;
+    return this.#cell.guardClock(this.#cell.storage?.clock ?? this.#runtime.node.clock);
   }
 
   now(): number {

@@ -1,0 +1,49 @@
+/** No caller waits for a timer or an abort listener of an actor, so Node.js would end the process for its error. */
+import { type Clock, wallTime } from "@rollcall/core";
+import { disown } from "@rollcall/core/internal";
+
+type OnError = (error: unknown) => void;
+type Listener = Parameters<EventTarget["addEventListener"]>[1];
+
+/** Unlike `callSafely`, it keeps the context, in which the messages of a stored actor wait for its writes. */
+function attempt(callback: () => unknown, onError: OnError): void {
+  try {
+    disown(callback(), onError);
+  } catch (error) {
+    onError(error);
+  }
+}
+
+export function guardedClock(clock: Clock, onError: OnError): Clock {
+  return {
+    now: () => clock.now(),
+    wallTime: () => wallTime(clock),
+    schedule: (delayMs, callback) => clock.schedule(delayMs, () => attempt(callback, onError)),
+  };
+}
+
+/**
+ * Wraps the listeners that a signal gets from now on. A `try` around `abort` would catch nothing, because Node.js throws
+ * the error of a listener in a later tick.
+ */
+export function guardListeners(signal: AbortSignal, onError: OnError): AbortSignal {
+  if (Object.hasOwn(signal, "addEventListener")) return signal;
+  const { addEventListener, removeEventListener } = signal as EventTarget;
+  const wrappers = new WeakMap<Listener, Listener>();
+  const wrap = (listener: Listener): Listener => {
+    if (Object(listener) !== listener) return listener;
+    const call = (event: Event) =>
+      typeof listener === "function" ? listener.call(signal, event) : listener.handleEvent(event);
+    const wrapper = wrappers.get(listener) ?? ((event: Event) => attempt(() => call(event), onError));
+    wrappers.set(listener, wrapper);
+    return wrapper;
+  };
+  const add: typeof addEventListener = (type, listener, options) =>
+    addEventListener.call(signal, type, wrap(listener), options);
+  const remove: typeof removeEventListener = (type, listener, options) =>
+    removeEventListener.call(signal, type, wrappers.get(listener) ?? listener, options);
+  return Object.defineProperties(signal, {
+    addEventListener: { value: add, configurable: true, writable: true },
+    removeEventListener: { value: remove, configurable: true, writable: true },
+  });
+}
