@@ -10,6 +10,7 @@ import type { ActorGroup, CallObserver } from "./actor-group.js";
 import { type Limit, MailboxAdmission } from "./admission-control.js";
 import { actorStopped, explainDelay, mailboxFull } from "./cell-diagnosis.js";
 import { CellStop } from "./cell-stop.js";
+import { guardedClock, guardListeners } from "./guarded-callbacks.js";
 import { heldBy } from "./held-by.js";
 import type { NodeOverload } from "./node-overload.js";
 import type { OpenStreams } from "./open-streams.js";
@@ -35,6 +36,8 @@ export interface CellOwner {
   follow(cell: ActorCell, call: Delivery): void;
   /** @internal A method has thrown. @returns the error for its caller */
   threw(cell: ActorCell, call: Delivery, error: unknown): unknown;
+  /** @internal */
+  callbackThrew(cell: ActorCell, callback: string, error: unknown): void;
   /** Runs a generator for the caller. @returns what the caller reads it with */
   readonly stream: (cell: ActorCell, generator: AsyncGenerator, call: Delivery) => unknown;
   /** Passes calls that wait for an actor that stops to its next instance. @returns the calls that have to fail */
@@ -336,6 +339,16 @@ export class ActorCell implements Work {
     if (this.#admission?.hasCalls !== true || this.#isScheduled || !this.#isReady()) return;
     this.#isScheduled = true;
     this.#owner.turns.act(this);
+  }
+
+  /** @internal For a clock that the actor gets: the errors of its timers are logged. */
+  guardClock(clock: Clock): Clock {
+    return guardedClock(clock, (error) => this.#owner.callbackThrew(this, "timer", error));
+  }
+
+  /** @internal For a signal that the actor gets: the errors of its listeners are logged. */
+  guardSignal(signal: AbortSignal): AbortSignal {
+    return guardListeners(signal, (error) => this.#owner.callbackThrew(this, "abort listener", error));
   }
 
   streamsEnded(): void {

@@ -49,7 +49,11 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   /** @internal */
   wakeSectionTasks(): boolean;
   /** @internal */
-  readonly cell: { readonly isStopping: boolean };
+  readonly cell: {
+    readonly isStopping: boolean;
+    /** @internal */
+    guardSignal(signal: AbortSignal): AbortSignal;
+  };
   /** @internal */
   readonly hasEnded: boolean;
   /** @internal */

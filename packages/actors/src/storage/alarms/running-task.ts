@@ -58,7 +58,8 @@ export class RunningTask {
     const { cell, contents } = this.#context.instance;
     if (cell.isStopping || contents.holdsTasks) this.abort();
     else if (actor.onTask === undefined) throw new Error("the class has no method onTask(name)");
-    else await actor.onTask(taskOfAlarm(name) as string, { attempt, signal: this.#controller.signal });
+    else
+      await actor.onTask(taskOfAlarm(name) as string, { attempt, signal: cell.guardSignal(this.#controller.signal) });
   }
 
   #end(thrown: { readonly error: unknown } | undefined): void {

@@ -229,7 +229,8 @@ export class SupervisedWorker {
         if (activation.cell.isStopping) return this.#pause("starting", AGAIN_MS);
         if (this.#waitsForRecord(activation)) return activation.passivate();
         this.#become("running");
-        const run = (signal: AbortSignal) => this.#run(actor as unknown as Runnable, activation, signal);
+        const run = (signal: AbortSignal) =>
+          this.#run(actor as unknown as Runnable, activation, activation.cell.guardSignal(signal));
         new ActivationTask(activation, run, (end) => this.#ended(activation, end));
       },
       succeed: () => {},
