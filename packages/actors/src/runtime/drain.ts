@@ -118,7 +118,7 @@ export class Drain {
       return behind.length > 0;
     };
     const abandon = () => {
-      for (const cell of actors.all) if (!cell.isIdle || leftMs === Infinity) this.#abandon(cell);
+      for (const cell of actors.all) if (cell.hasWork || leftMs === Infinity) this.#abandon(cell);
     };
     const leftMs = Math.max(0, handover.deadline - node.clock.now());
     const timers =
@@ -145,7 +145,7 @@ export class Drain {
     this.#notedAt = node.clock.now();
     this.#busy = new Map();
     for (const cell of actors.all) {
-      if (cell.isIdle || !actors.moves(cell)) continue;
+      if (!cell.hasWork || !actors.moves(cell)) continue;
       const work = `${cell.handled} ${cell.current}`;
       const seen = before.get(cell);
       this.#busy.set(cell, seen?.work === work ? seen : { work, since: this.#notedAt, stalls: 0 });

@@ -122,6 +122,11 @@ export class ActorCell implements Work {
     return this.#owner.streams.holds(this);
   }
 
+  /** @internal Whether the actor is not idle, apart from streams that their readers resume. */
+  get hasWork(): boolean {
+    return this.isWorking || this.#admission?.hasCalls === true || this.isHeldByStream;
+  }
+
   /** Number of open streams. */
   get streams(): number {
     return this.#owner.streams.count(this);
