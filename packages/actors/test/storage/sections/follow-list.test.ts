@@ -193,6 +193,32 @@ it("a generator that maps and filters waits for a slow reader, and resumes in th
   expect(values).toEqual(["hello", ...[0, 2, 4, 6].flatMap((entry) => [..."abcde"].map((letter) => entry + letter))]);
 });
 
+it("a reader keeps up with a list that always has a commit under way", async () => {
+  await using world = await setUp();
+  const reader = collect(world.log.events());
+  await world.step();
+  for (const _ of range(0, 200)) {
+    void world.log.add(10);
+    await world.clock.advance(1);
+  }
+  expect(reader.values.length).toBeGreaterThan(1_500);
+  await world.step();
+  expect(reader).toEqual({ values: pairs(0, 2_000) });
+});
+
+it("a reader that needs a page during an outage waits for the store", async () => {
+  await using world = await setUp();
+  const { log, seen, step } = world;
+  await step(log.add(200));
+  seen.isDown = true;
+  const reader = collect(log.events());
+  await step(undefined, 60_000);
+  expect(reader).toEqual({ values: [] });
+  seen.isDown = false;
+  await step(undefined, 30_000);
+  expect(reader).toEqual({ values: pairs(0, 200) });
+});
+
 it("1,000 readers load no more pages than one, and their signals end their streams", async () => {
   await using world = await setUp();
   const { log, logs, seen, step } = world;
