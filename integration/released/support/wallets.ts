@@ -20,7 +20,10 @@ export function hostWallets(
   type = "wallet",
   options: WalletOptions = {},
 ) {
-  const { DistributedActor, replaceEntry, withOptions } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
+  const { DistributedActor, replaceEntry, startTask, withOptions } = load<typeof Actors>(
+    packages,
+    "@rollcall/cluster/actors",
+  );
   const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
 
   class Wallet extends DistributedActor.with(
@@ -33,6 +36,7 @@ export function hostWallets(
     "blankNote",
     "order",
     "pay",
+    "earn",
   ) {
     add(amount: number): number {
       if (amount > 0 && this.context.storage.get("isFrozen")) throw new RangeError("the wallet is frozen");
@@ -83,6 +87,16 @@ export function hostWallets(
     pay(to: string, amount: number, toType = type): void {
       this.add(-amount);
       this.context.storage.send(this.context.entity<Wallet>(toType, to)).add(amount);
+    }
+
+    /** Adds 100 after ten seconds. Needs tasks. */
+    earn(): void {
+      startTask(this.context.storage, "earn");
+    }
+
+    async onTask(): Promise<void> {
+      await new Promise<void>((resolve) => this.context.clock.schedule(10_000, resolve));
+      this.add(100);
     }
 
     onSendFailed({ args: [amount], error }: Actors.FailedSend<[number]>): void {

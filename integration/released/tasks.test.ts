@@ -1,0 +1,31 @@
+import { expect, it } from "vitest";
+import { SIXTH_RELEASE } from "./releases.ts";
+import { findRelease, TODAY } from "./support/released-packages.ts";
+import { WalletWorld } from "./support/wallet-world.ts";
+import type { WalletNode } from "./support/wallets.ts";
+
+const release = await findRelease(SIXTH_RELEASE);
+const ada = ({ wallets }: WalletNode) => wallets.get("ada");
+
+it(`a task is refused with the address of a host of ${SIXTH_RELEASE}`, async () => {
+  await using world = await WalletWorld.create();
+  const [old, { system, wallets }] = [await world.add(release), await world.add(TODAY)];
+  const key = [..."abcdefghijklmnop"].find((each) => wallets.ownerOf(each) === String(system.cluster.self)) as string;
+  const message = `${old.system.cluster.self.address} runs a release of Rollcall without tasks`;
+  await expect(world.clock.settle(wallets.get(key).earn())).rejects.toThrow(message);
+});
+
+it(`a task outlasts a rollback to ${SIXTH_RELEASE}, which opens its key once the task has ended`, async () => {
+  await using world = await WalletWorld.create();
+  const { clock } = world;
+  const first = await world.add(TODAY);
+  await clock.settle(ada(first).earn());
+  world.kill(first.system);
+  await clock.advance(60_000);
+  const old = await world.add(release);
+  await clock.advance(30_000);
+  await expect(clock.settle(ada(old).add(0))).rejects.toThrow("format 4 of a later release");
+  const current = await world.replace(old, TODAY);
+  await clock.advance(30_000);
+  expect(await clock.settle(ada(await world.replace(current, release)).add(0))).toBe(100);
+});
