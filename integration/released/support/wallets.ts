@@ -20,7 +20,7 @@ export function hostWallets(
   type = "wallet",
   options: WalletOptions = {},
 ) {
-  const { DistributedActor, replaceEntry, startTask, withOptions } = load<typeof Actors>(
+  const { DistributedActor, followList, replaceEntry, startTask, withOptions } = load<typeof Actors>(
     packages,
     "@rollcall/cluster/actors",
   );
@@ -37,6 +37,7 @@ export function hostWallets(
     "order",
     "pay",
     "earn",
+    "follow",
   ) {
     add(amount: number): number {
       if (amount > 0 && this.context.storage.get("isFrozen")) throw new RangeError("the wallet is frozen");
@@ -87,6 +88,10 @@ export function hostWallets(
     pay(to: string, amount: number, toType = type): void {
       this.add(-amount);
       this.context.storage.send(this.context.entity<Wallet>(toType, to)).add(amount);
+    }
+
+    async *follow() {
+      yield* followList(this.context.storage.list("notes"));
     }
 
     /** Adds 100 after ten seconds. Needs tasks. */

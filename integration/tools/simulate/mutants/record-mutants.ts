@@ -138,8 +138,8 @@ const FAULTS: readonly Mutant[] = [
     file: "packages/actors/src/sharding/shard-context.ts",
     edits: [
       [
-        "this.#shard.inheritance?.replaces(missing) === true",
-        "missing.every((nodeId) => this.#shard.host.guard.mayPassOver?.(nodeId))",
+        "mayStartWithout(missing: readonly string[]): boolean {",
+        "mayStartWithout(missing: readonly string[]): boolean { return missing.every((nodeId) => this.#shard.host.guard.mayPassOver?.(nodeId));",
       ],
     ],
   },

@@ -29,3 +29,14 @@ it(`a task outlasts a rollback to ${SIXTH_RELEASE}, which opens its key once the
   await clock.advance(30_000);
   expect(await clock.settle(ada(await world.replace(current, release)).add(0))).toBe(100);
 });
+
+it(`a reader of ${SIXTH_RELEASE} follows a list as an ordinary stream, and is told when that ends`, async () => {
+  await using world = await WalletWorld.create();
+  const [{ wallets }, { system }] = [await world.add(release), await world.add(TODAY)];
+  const key = [..."abcdefghijklmnop"].find((each) => wallets.ownerOf(each) === String(system.cluster.self)) as string;
+  const notes = wallets.get(key).follow();
+  const [first] = await world.clock.settle(Promise.all([notes.next(), wallets.get(key).note(["one"])]));
+  expect(first.value).toEqual([0, "one"]);
+  const [next] = await world.clock.settle(Promise.allSettled([notes.next(), system.shutdown()]));
+  expect(next).toMatchObject({ reason: { code: "ACTOR_STOPPED" } });
+});
