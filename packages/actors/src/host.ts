@@ -44,6 +44,7 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   stalled?(): boolean;
   beforeLeaving?(deadline: number): Promise<void>;
   untilMovable?(deadline: number): Promise<void>;
+  finishTasks?(deadline: number): Promise<void> | undefined;
   readonly handover?: {
     readonly lostStates: number;
     readonly cutActors?: number;

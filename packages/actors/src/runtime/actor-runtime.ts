@@ -377,13 +377,19 @@ export class ActorRuntime extends ActorServices {
     this.peers.finish();
   }
 
-  /** @internal The process begins to shut down. From now on, pools avoid this node, and cut streams are counted. */
+  /** @internal The process begins to shut down. From now on, pools and tasks avoid this node, and cut streams are counted. */
   beginDraining(): DrainingStreams {
     const mayBePooled =
       this.shared.inUse.receptionist !== undefined && !this.node.isClient && this.#state === "running";
     if (mayBePooled) this.advertise(DRAINING_KEY, "yes");
+    if (this.#state === "running") this.shared.taskDrain.begin();
     this.#actors.streams.cut.clear();
     return this.#actors.streams;
+  }
+
+  /** @internal Called by the node first when it has to leave. See `TaskDrain.finish`. */
+  finishTasks(deadline: number): Promise<void> | undefined {
+    return this.shared.taskDrain.finish(deadline);
   }
 
   /** @internal Called by the node before it begins to leave. Resolves when its shards can move, or the time is up. */

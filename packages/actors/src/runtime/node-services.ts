@@ -1,7 +1,7 @@
 import { type ActorServices, type Peers, type PendingCalls, type SharedServices, WorkLimit } from "../kernel/index.js";
 import type { NodeEntities } from "../kinds/entities/index.js";
 import { NodePools, NodeReceptionist, NodeSingletons } from "../kinds/index.js";
-import { BackgroundSteps, type OperatedType, ReadinessGate, ShardDrain } from "../sharding/index.js";
+import { BackgroundSteps, type OperatedType, ReadinessGate, ShardDrain, TaskDrain } from "../sharding/index.js";
 import { BucketCache, NodeStorage } from "../storage/index.js";
 
 /** The services that send messages or set timers. Each is undefined until the program or another node uses it. */
@@ -26,6 +26,8 @@ export class NodeServices implements SharedServices {
   readonly readinessGate: ReadinessGate;
   /** Delays a leave until the shards of the node can move. */
   readonly shardDrain: ShardDrain;
+  /** @internal */
+  readonly taskDrain: TaskDrain;
   /** Paces the steps of moves that no call waits for. */
   readonly backgroundSteps: BackgroundSteps;
   /** The types that are taking shards from other nodes. They share one limit. */
@@ -45,6 +47,7 @@ export class NodeServices implements SharedServices {
     this.workLimit = new WorkLimit(kernel.node);
     this.readinessGate = new ReadinessGate(kernel);
     this.shardDrain = new ShardDrain(kernel);
+    this.taskDrain = new TaskDrain(kernel);
     this.backgroundSteps = new BackgroundSteps(kernel);
   }
 

@@ -29,6 +29,7 @@ export { DRAINING_KEY, restingHosts, restingKey, UNPROVEN_KEY } from "./hosts/ho
 export { ReadinessGate } from "./hosts/readiness-gate.js";
 export { BackgroundSteps } from "./moves/background-steps.js";
 export { ShardDrain } from "./moves/shard-drain.js";
+export { TaskDrain } from "./moves/task-drain.js";
 export { Ownership } from "./ownership.js";
 export type { TroubledKey } from "./repairs/actor-failures.js";
 export {

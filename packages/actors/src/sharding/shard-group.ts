@@ -85,6 +85,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   #choices: unknown;
   /** Whether this node leaves, and no longer waits for the next owners to claim its shards. */
   #isUnclaimed = false;
+  #drainsTasks = false;
   #leaving: Promise<void> | undefined;
   /** Called when shards may have changed their phases while this node leaves. */
   #onSettled: ((shards: readonly Shard[]) => void) | undefined;
@@ -129,6 +130,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.slots = this.table.byNumber;
     for (const [name, number] of states.knownNames.map(protocol.slotOf)) if (name === type.name) this.shardAt(number);
     this.#timer = new DeadlineTimer(clock, (now) => this.#wake(now));
+    services.shared.taskDrain.groups.add(this);
     if (hasStore) this.storage = new TypeStorage(this);
     else warnOfStoredHosts(services, collectionOf(type), () => !this.isStopped);
   }
@@ -151,6 +153,23 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const store = this.type.storage?.store;
     const term = store && this.storage?.node.sessionOf(store).tenure.term;
     return term?.state() === "waiting";
+  }
+
+  /** @internal Whether new tasks and workers wait for the next owner. */
+  get holdsTasks(): boolean {
+    return this.isLeaving || this.#drainsTasks;
+  }
+
+  /** @internal */
+  get hasFiniteWork(): boolean {
+    return [...this.table.distinct].some(({ move }) => move.working !== undefined);
+  }
+
+  /** @internal Lets the shards move ahead of the leave, if the type has tasks. A shard in which a task runs stays. */
+  drainTasks(): void {
+    const { actor, drain, hasSuccessor } = this.type;
+    this.#drainsTasks ||= "onTask" in actor.prototype || this.hasFiniteWork;
+    if (this.#drainsTasks) drain?.(hasSuccessor?.() === true);
   }
 
   /** The object of one shard alone. Undefined if the type has no such shard. */
@@ -331,6 +350,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** @returns the number of states that are still here */
   stop(): number {
     this.isStopped = true;
+    this.services.shared.taskDrain.groups.delete(this);
     this.#timer.stop();
     this.table.stop();
     this.delays?.stop();

@@ -9,7 +9,7 @@ export interface HostedGroup {
   /** @internal */
   readonly hookTimeoutMs: number;
   /** @internal */
-  readonly isLeaving: boolean;
+  readonly holdsTasks: boolean;
   /** @internal */
   later(delayMs: number, act: () => void): void;
   readonly slots: readonly HostedShard[];

@@ -14,7 +14,7 @@ export class TypeTasks {
 
   /** A task that began on a leaving node might not end there. */
   get areHeld(): boolean {
-    return this.#group.isLeaving;
+    return this.#group.holdsTasks;
   }
 
   run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void {

@@ -91,15 +91,20 @@ export class NodeEnding {
     this.#logger.error({ advice: UNHANDLED_ADVICE }, "this node was downed, and nothing in the program brings it back");
   }
 
-  async #end(reason: Termination["reason"], withinMs = Infinity): Promise<void> {
+  async #end(reason: Termination["reason"], totalMs = Infinity): Promise<void> {
     const { actors, addressWatch, announcement, backend, events, leases, protection } = this.#node;
     const { scheduler, self, settings, sharedAddress, sharedService, shell } = this.#node;
     const { stepTimeoutMs } = settings.leave;
-    const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
-    // States matter more than the last steps, which only spare the other nodes the detection of a failure.
-    const actorsEndAt = this.#clock.now() + withinMs - waitMs / 4;
+    const deadline = this.#clock.now() + totalMs;
     this.#onDown?.cancel();
     this.#onBegin();
+    const mayWait = reason === "left" && !this.#node.stopping.isDevelopment;
+    const tasks = mayWait ? actors.running?.finishTasks?.(deadline) : undefined;
+    if (tasks !== undefined) await tasks;
+    const withinMs = Math.max(0, deadline - this.#clock.now());
+    const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
+    // States matter more than the last steps, which only spare the other nodes the detection of a failure.
+    const actorsEndAt = deadline - waitMs / 4;
     addressWatch?.stop();
     this.#node.fatalLoss.stop();
     sharedService.stop();

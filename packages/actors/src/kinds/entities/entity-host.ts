@@ -71,6 +71,7 @@ export class EntityHost {
       about: (name) => ({ type, key: keyOf(type, name) }),
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
+      drain: (hasSuccessor) => host.drain(hasSuccessor),
       isUnready: () => host.isUnready,
       hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
       isResting: (nodeId) => nodes.cordoned.has(nodeId),
@@ -121,19 +122,26 @@ export class EntityHost {
     const shards = { owned: 0, changing: 0, idle: 0 };
     const waitingFor = new Set<string>();
     const problems: string[] = [];
+    const waitingMoves: string[] = [];
     let waitingCalls = 0;
     let passivated = 0;
-    for (const { calls, machine, problem, states } of this.group.slots) {
+    for (const { calls, machine, move, problem, states } of this.group.slots) {
       shards[machine.phase === "active" ? "owned" : machine.phase === "idle" ? "idle" : "changing"]++;
       for (const id of machine.waitingFor) waitingFor.add(id);
       if (problem !== undefined && problems.length < MAX_PROBLEMS) problems.push(problem);
+      const { note } = move;
+      if (note !== undefined && waitingMoves.length < MAX_PROBLEMS) waitingMoves.push(note);
       waitingCalls += calls.size;
       passivated += states.size;
     }
     const names = [...waitingFor].map((id) => String(this.#services.node.member(id)?.node ?? id));
     const troubled = this.group.troubles.explain((name) => this.#ownKey(name));
     const all = { live: this.group.running, passivated, shards, waitingCalls, waitingFor: names, problems, troubled };
-    return { ...all, ...(this.#supervisor && { workers: this.#supervisor.explain() }) };
+    return {
+      ...all,
+      ...(waitingMoves.length > 0 && { waitingMoves }),
+      ...(this.#supervisor && { workers: this.#supervisor.explain() }),
+    };
   }
 
   /** The key of an entity. Undefined if the entity has moved to another node. */

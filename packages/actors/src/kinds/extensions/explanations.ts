@@ -54,6 +54,8 @@ export interface EntityHostExplanation {
   /** The members that have not granted a shard. */
   readonly waitingFor: readonly string[];
   readonly problems: readonly string[];
+  /** Moves that wait for a task, or for a worker that will finish. They are not problems. */
+  readonly waitingMoves?: readonly string[];
   /** Keys that have had trouble lately, a few for each kind. */
   readonly troubled?: readonly TroubledKey[];
   /** Set if the entities are workers. */

@@ -122,6 +122,8 @@ export interface SingletonHostExplanation {
    * starts on this node until they have, or are down.
    */
   readonly waitingFor: readonly string[];
+  /** Set while a move waits for a task. That is not a problem. */
+  readonly waitingMove?: string;
   /** Why the instance cannot move or start, or why the allocation failed. */
   readonly problem?: string | undefined;
 }

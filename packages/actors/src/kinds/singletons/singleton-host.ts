@@ -80,6 +80,7 @@ export class SingletonHost {
       about: () => ({ singleton: name }),
       choose: () => this.chosen?.id,
       choices: () => this.chosen?.id,
+      drain: (hasSuccessor) => this.state.drain(hasSuccessor),
       isUnready: () => this.state.isUnready,
       hasSuccessor: () => this.#hasSuccessor,
       single: {
@@ -138,11 +139,13 @@ export class SingletonHost {
   explain(): SingletonHostExplanation {
     const { phase, waitingFor } = this.shard.machine;
     const { member } = this.#context.runtime.node;
+    const { note } = this.shard.move;
     return {
       phase,
       allocation: this.#allocation.name,
       chosen: this.chosen?.toString(),
       waitingFor: waitingFor.map((nodeId) => String(member(nodeId)?.node ?? nodeId)),
+      ...(note && { waitingMove: note }),
       problem:
         this.shard.problem ??
         (phase === "idle" ? undefined : whyGuarded(this.group.guard)) ??

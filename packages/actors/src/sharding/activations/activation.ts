@@ -121,6 +121,12 @@ export class Activation {
     return this.task !== undefined || this.stored?.hasTasks === true;
   }
 
+  /** @internal The hook that runs outside the mailbox, and will end by itself. A planned move waits for it. */
+  get finiteWork(): string | undefined {
+    if (this.cell.isStopping) return undefined;
+    return this.stored?.hasTasks ? "onTask" : undefined;
+  }
+
   /** @internal Whether code of the program may still run in a stored instance that was dropped. */
   get mayRunCode(): boolean {
     const { cell, stored } = this;

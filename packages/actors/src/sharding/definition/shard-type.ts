@@ -24,6 +24,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
   /** @internal Whether the shards leave this node because its readiness checks fail. */
   readonly isUnready?: () => boolean;
+  /** @internal See `Host.drain`. */
+  readonly drain?: (hasSuccessor: boolean) => void;
   /** Set if the only shard has one actor, which starts without a call. */
   readonly single?: SingleActor;
   /** Set if the actors are workers, which have a task. */

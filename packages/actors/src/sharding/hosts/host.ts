@@ -30,6 +30,7 @@ export class Host implements StorageHost {
   #endOffer: (() => void) | undefined;
   #reason: RestReason | undefined;
   #endRest: (() => void) | undefined;
+  #drain: "withdrawn" | "returned" | undefined;
   #wasCordoned = false;
   #hasTimer = false;
   #reviews = 0;
@@ -82,6 +83,16 @@ export class Host implements StorageHost {
 
   outranks(nodeId: string): boolean {
     return this.#machine.checks === "passed" && this.#services.advertised(UNPROVEN_KEY).has(nodeId);
+  }
+
+  /**
+   * Withdraws the offer of a node that will leave soon. If all hosts have done so, they return and stay, because their
+   * last tasks may call other keys.
+   */
+  drain(hasSuccessor: boolean): void {
+    if (this.#drain !== (hasSuccessor ? undefined : "withdrawn")) return;
+    this.#drain = hasSuccessor ? "withdrawn" : "returned";
+    this.#review();
   }
 
   leave(): void {
@@ -137,6 +148,7 @@ export class Host implements StorageHost {
   }
 
   #offersFrom(now: number): number {
+    if (this.#drain === "withdrawn") return Infinity;
     const { member, self } = this.#services.node;
     const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
     const from = this.#machine.offersFrom(this.#hasProvenHost(), mayOwn, now);

@@ -29,8 +29,8 @@ export interface MovingShard {
  *
  * An *attempt* passivates all of them while their calls wait. If one is slow, or its `onPassivate` fails, the node
  * *keeps* the shard: the others handle calls again, and the next attempt follows when that actor has stopped. It also
- * keeps a shard that has open streams, up to a limit, one with a state that cannot be sent, and one whose actors can
- * only be read here, because the store is unavailable.
+ * keeps a shard in which a task runs, one that has open streams, up to a limit, one with a state that cannot be sent, and
+ * one whose actors can only be read here, because the store is unavailable.
  */
 export class ShardMove {
   /** Set while the move does not begin, because the next owner may not get its grants. See `DelayedMoves`. */
@@ -75,6 +75,18 @@ export class ShardMove {
     return this.#shard.machine.phase === "stopping" && (this.#awaited?.size ?? 0) > 0;
   }
 
+  /** @internal An actor whose work a planned move must not interrupt. */
+  get working(): Activation | undefined {
+    for (const activation of this.#shard.residents.values()) if (activation.finiteWork !== undefined) return activation;
+    return undefined;
+  }
+
+  /** @internal The healthy work that the move waits for. */
+  get note(): string | undefined {
+    const working = this.#keptFor === "actors" ? this.working : undefined;
+    return working && `the move waits for ${working.finiteWork} of ${titleOf(working.name)}`;
+  }
+
   /** What the move waits for, if that takes long. */
   get problem(): string | undefined {
     if (this.delay === "blocked" && this.#shard.residents.size > 0)
@@ -83,7 +95,7 @@ export class ShardMove {
     const [slow] = this.#awaited ?? [];
     if (slow === undefined && this.#waitsForStore()) return "the move waits until the store is available";
     if (slow === undefined) {
-      const streaming = this.#streaming();
+      const streaming = this.#waitsForTasks() ? undefined : this.#streaming();
       return streaming && `the move waits for a stream of ${titleOf(streaming.name)}`;
     }
     return `the move waits for ${slow.failingSince === undefined ? slow.work : "onPassivate"} of ${titleOf(slow.name)}`;
@@ -126,7 +138,7 @@ export class ShardMove {
       this.#attemptAt = host.services.node.clock.now();
       this.#since ??= this.#attemptAt;
       this.#awaited = undefined;
-      if (this.#waitsForStreams() || this.#waitsForStore()) {
+      if (this.#hasToWait()) {
         this.#stay("actors");
         return;
       }
@@ -201,8 +213,24 @@ export class ShardMove {
     return [...this.#shard.residents.values()].find(({ cell }) => cell.isHeldByStream && !cell.isStopping);
   }
 
+  #hasToWait(): boolean {
+    return this.#waitsForTasks() || this.#waitsForStreams() || this.#waitsForStore();
+  }
+
+  /** Whether the move is planned, and calls can still be handled here. */
+  get #canServe(): boolean {
+    const { isCordoned, type } = this.#shard.host;
+    return !this.isFinal && !isCordoned && !type.isUnready?.() && type.mayKeep?.() !== false;
+  }
+
+  /** A node that leaves has waited before: see `TaskDrain`. */
+  #waitsForTasks(): boolean {
+    return !this.#shard.host.isLeaving && this.working !== undefined && this.#canServe;
+  }
+
   #waitsForStreams(): boolean {
     const { isLeaving, services, type } = this.#shard.host;
+    if (services.shared.taskDrain.isWaiting) return false;
     const { waitForStreamsMs = OWNERSHIP_LIMITS.waitForStreamsMs } = type;
     const isInTime = services.node.clock.now() < (this.#since ?? 0) + waitForStreamsMs;
     return isInTime && !isLeaving && this.#streaming() !== undefined && !this.isFinal && type.mayKeep?.() !== false;
@@ -219,9 +247,7 @@ export class ShardMove {
     if (this.isFinal) return true;
     if (this.#keptFor === "state") return isLeaving;
     if ((this.#awaited?.size ?? 0) > 0) return false;
-    return (
-      isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#waitsForStreams() && !this.#waitsForStore())
-    );
+    return isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#hasToWait());
   }
 
   #finish(): void {
