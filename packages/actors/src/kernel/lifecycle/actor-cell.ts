@@ -112,6 +112,11 @@ export class ActorCell implements Work {
     return this.#active > 0;
   }
 
+  /** @internal The calls in progress, oldest first. Empty unless the actor is reentrant. */
+  get concurrentCalls(): readonly Delivery[] {
+    return [...(this.#calls ?? [])];
+  }
+
   /** Whether a call or a hook is in progress. */
   get isWorking(): boolean {
     return this.#active > 0 || this.#isHookRunning;
@@ -310,7 +315,7 @@ export class ActorCell implements Work {
     return this.stop();
   }
 
-  /** Takes a stop back. Only for `onStop`, which the next stop calls again. */
+  /** Takes a stop back. Only before or in `onStop`, which the next stop calls again. */
   resume(): void {
     this.#stopping?.cancel();
     this.#stopping = undefined;
