@@ -1,5 +1,12 @@
 import { sleep, type Timer } from "@rollcall/core";
-import { type ActorCell, type ActorRuntimeContext, type LocalActors, Refusal, titleOf } from "../kernel/index.js";
+import {
+  type ActorCell,
+  type ActorRuntimeContext,
+  type Delivery,
+  type LocalActors,
+  Refusal,
+  titleOf,
+} from "../kernel/index.js";
 
 /**
  * Number of stalls for which one call or hook of a singleton or an entity may run, because the state depends on it. With
@@ -21,6 +28,14 @@ const DRAIN = { refuses: 0.75, abandons: 0.9 };
 /** The part of the time, and the pause in milliseconds, for {@link finishLastCalls}. */
 const LAST_CALLS = { share: 0.4, checkMs: 10 };
 
+interface SeenWork {
+  readonly work: string;
+  /** A reentrant actor begins other calls while one of these hangs. */
+  readonly calls: readonly Delivery[];
+  readonly since: number;
+  stalls: number;
+}
+
 export interface DrainContext {
   readonly node: ActorRuntimeContext;
   readonly actors: LocalActors;
@@ -40,7 +55,7 @@ export class Drain {
   readonly #context: DrainContext;
   #onStall: (() => void) | undefined;
   /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
-  #busy = new Map<ActorCell, { readonly work: string; readonly since: number; stalls: number }>();
+  #busy = new Map<ActorCell, SeenWork>();
   #notedAt = Number.NEGATIVE_INFINITY;
   #nextNoteAt = Number.NEGATIVE_INFINITY;
   /** When the time limit of the step last began. */
@@ -148,7 +163,9 @@ export class Drain {
       if (!cell.hasWork || !actors.moves(cell)) continue;
       const work = `${cell.handled} ${cell.current}`;
       const seen = before.get(cell);
-      this.#busy.set(cell, seen?.work === work ? seen : { work, since: this.#notedAt, stalls: 0 });
+      const calls = cell.concurrentCalls;
+      const isSame = seen !== undefined && (seen.work === work || seen.calls.some((call) => call === calls[0]));
+      this.#busy.set(cell, isSame ? seen : { work, calls, since: this.#notedAt, stalls: 0 });
     }
     this.#nextNoteAt = node.clock.now() + Math.max(NOTE_EVERY_MS, actors.size * PAUSE_FOR_ACTOR_MS);
   }
@@ -177,7 +194,7 @@ export class Drain {
   #report(cell: ActorCell): void {
     const { actors, handover, node } = this.#context;
     handover.cut();
-    const details = { actor: cell.name, waitedFor: actors.workOf(cell) };
+    const details = { actor: cell.name, waitedFor: cell.concurrentCalls[0]?.method ?? actors.workOf(cell) };
     const limit = handover.deadline === Infinity ? "settings.leave.stepTimeoutMs" : "graceMs";
     const advice = `Raise ${limit} if it needs more time`;
     if (actors.awaitsRun(cell)) {

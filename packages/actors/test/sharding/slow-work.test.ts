@@ -136,3 +136,37 @@ describe("a task", () => {
     expect([world.count("ended"), world.failures, world.errors]).toEqual([9, [], []]);
   });
 });
+
+describe("a reentrant actor", () => {
+  it("serves during a long alarm when a node joins, and moves afterwards", async () => {
+    await using world = await setUp(1, true);
+    await world.call("remind");
+    await world.add();
+    await world.poll(50);
+    expect([world.count("began"), world.failures, world.errors]).toEqual([9, [], []]);
+    expect(await world.call("where")).toContain(1);
+  });
+
+  it.each([
+    [WITHIN_MS, false],
+    [30_000, true],
+    [Infinity, true],
+  ])("serves during a long alarm until its node has left within %d ms", async (withinMs, isGivenUp) => {
+    await using world = await setUp(2, true);
+    await world.call("remind");
+    await world.poll(1);
+    void leaveWithin(world.first, withinMs);
+    await world.poll(50);
+    expect([world.running.length, world.failures, world.errors.length > 0]).toEqual([1, [], isGivenUp]);
+  });
+
+  it.each(["joins", "leaves"])("moves although its calls always overlap, when a node %s", async (change) => {
+    await using world = await setUp(change === "joins" ? 1 : 2, true);
+    await world.poll(2, 2_000);
+    if (change === "joins") await world.add();
+    else void world.first.shutdown();
+    await world.poll(15, 2_000);
+    expect(await world.call("where")).toContain(1);
+    expect([world.running.length, world.failures, world.errors]).toEqual([change === "joins" ? 2 : 1, [], []]);
+  });
+});

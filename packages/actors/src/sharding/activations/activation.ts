@@ -98,8 +98,10 @@ export class Activation {
     return this.cell.storage as StoredInstance | undefined;
   }
 
-  /** The method or hook that it began last, as the program names it. */
+  /** The method or hook that it began last, or its oldest call if it is reentrant, as the program names it. */
   get work(): string {
+    const [oldest] = this.cell.concurrentCalls;
+    if (oldest !== undefined) return oldest.method;
     if (this.stored?.hasTasks && !this.cell.isInProgress) return "onTask";
     if (this.task !== undefined && this.cell.current === "onStop") return "run";
     if (this.stored !== undefined && this.cell.current === "onStop" && !this.#awaitsStopHook) return "storing";
@@ -162,6 +164,22 @@ export class Activation {
     this.stored?.abortTasks();
   }
 
+  /** @internal Whether its stop can be taken back. After a failed commit, its fields may have values that it did not store. */
+  get mayServeAgain(): boolean {
+    const { host, move } = this.#shard;
+    const { hasEnded, hasStoppedItself } = this.cell;
+    const mustEnd = hasEnded || hasStoppedItself || !this.isPassivating || host.isStopped || move.isFinal;
+    const { work } = host.guard ?? guardOf(host.services.node);
+    return !mustEnd && (work === "running" || work === "holding") && this.stored?.failure === undefined;
+  }
+
+  /** @internal Takes its stop back. */
+  serveAgain(): void {
+    this.isPassivating = false;
+    this.cell.resume();
+    this.#shard.serves(this);
+  }
+
   async start(instance: ActivationHooks, onStart: ActivationHooks["onStart"]): Promise<void> {
     const { host, states } = this.#shard;
     host.hooks.began(this);
@@ -207,8 +225,7 @@ export class Activation {
       states.set(this.name, state);
       this.holdsState = false;
     } catch (error) {
-      // Resume the instance, unless a commit has failed: its fields may then contain values that it did not store.
-      goesOn = stored?.failure === undefined && this.#resume(error);
+      goesOn = this.#resume(error);
       if (!goesOn) throw error;
     } finally {
       try {
@@ -267,11 +284,7 @@ export class Activation {
     const { clock, logger } = host.services.node;
     const failedForMs = clock.now() - (this.failingSince ?? clock.now());
     const limitMs = host.isLeaving ? Math.min(host.hookTimeoutMs, LEAVING_RETRIES_MS) : host.hookTimeoutMs;
-    const { hasEnded, hasStoppedItself } = this.cell;
-    const mustEnd = hasEnded || hasStoppedItself || !this.isPassivating || host.isStopped || move.isFinal;
-    const { work } = host.guard ?? guardOf(host.services.node);
-    const isHalted = work !== "running" && work !== "holding";
-    if (mustEnd || isHalted || failedForMs >= limitMs) return false;
+    if (!this.mayServeAgain || failedForMs >= limitMs) return false;
     if (this.failingSince === undefined) {
       logger.warn(
         { ...host.type.about(this.name), err },
@@ -279,8 +292,6 @@ export class Activation {
       );
     }
     this.failingSince ??= clock.now();
-    this.isPassivating = false;
-    this.cell.resume();
     const { handled } = this.cell;
     const pauseMs = Math.min(Math.max(FIRST_RETRY_MS, failedForMs), host.isLeaving ? LEAVING_RETRY_MS : LAST_RETRY_MS);
     host.later(pauseMs, () => {
@@ -288,7 +299,7 @@ export class Activation {
       if (move.isPending || this.cell.handled === handled) this.passivate();
       else this.failingSince = undefined;
     });
-    this.#shard.serves(this);
+    this.serveAgain();
     return true;
   }
 

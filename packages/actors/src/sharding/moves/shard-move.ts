@@ -4,6 +4,7 @@ import { titleOf } from "../../kernel/index.js";
 import type { Activation, ActivationHost } from "../activations/activation.js";
 import { OWNERSHIP_LIMITS } from "../definition/type-options.js";
 import type { OwnershipMachine } from "../grants/ownership-machine.js";
+import { ReentrantCalls } from "./reentrant-calls.js";
 
 /** How long the other actors of a shard wait for a slow one, and the pause between two checks. In milliseconds. */
 const PATIENCE_MS = 500;
@@ -14,6 +15,8 @@ export interface MovingShard {
   readonly host: ActivationHost & { readonly isTenureLate?: boolean; readonly isCordoned?: boolean };
   readonly machine: OwnershipMachine;
   readonly residents: ReadonlyMap<string, Activation>;
+  /** @internal */
+  isInRepair(name: string): boolean;
   /** Packs the states for the next owner. @returns false if they have to stay */
   packStates(mustMove: boolean): boolean;
   /** Tells the machine that all actors have stopped, or that the shard stays. */
@@ -47,6 +50,7 @@ export class ShardMove {
   #awaited: Set<Activation> | undefined;
   /** Slow actors that have stopped while the node leaves. If they started again, no attempt might succeed. */
   #parked: Set<string> | undefined;
+  #reentrant: ReentrantCalls | undefined;
   #timer: Timer | undefined;
 
   constructor(shard: MovingShard) {
@@ -166,7 +170,9 @@ export class ShardMove {
     const { host, machine, residents: activations } = this.#shard;
     if (machine.phase !== "stopping" || this.isFinal) return;
     this.#awaited = new Set(activations.values());
-    if (++this.#failures > 1) this.#notBefore = host.services.node.clock.now() + BACKOFF_MS;
+    // A busy reentrant actor would start again during the pause, and be just as slow in the next attempt.
+    if (++this.#failures > 1 && ![...this.#awaited].some(isInReentrantCall))
+      this.#notBefore = host.services.node.clock.now() + BACKOFF_MS;
     this.#stay("actors");
   }
 
@@ -174,8 +180,9 @@ export class ShardMove {
   check(): void {
     if (!this.isPending) return;
     const { host } = this.#shard;
+    this.#serveReentrant();
     const inCalls = [...(this.#awaited ?? [])].filter(
-      (activation) => activation.cell.isStopping && activation.isInCall,
+      (activation) => (activation.cell.isStopping || this.#reentrant?.has(activation)) && activation.isInCall,
     );
     // On a node whose checks fail, a slow call probably hangs, and would work on the next owner.
     const unreadyMs = host.type.isUnready?.() ? host.services.node.settings.callTimeoutMs : Infinity;
@@ -200,9 +207,25 @@ export class ShardMove {
   end(): void {
     if (this.#since === undefined && this.#keptFor === undefined) return;
     this.#timer?.cancel();
-    this.#timer = this.#since = this.#awaited = this.#parked = undefined;
+    this.#timer = this.#since = this.#awaited = this.#parked = this.#reentrant = undefined;
     this.#failures = this.#notBefore = 0;
     this.#release();
+  }
+
+  /** Takes back the stops of reentrant actors that are in slow calls. The next attempt follows after these calls. */
+  #serveReentrant(): void {
+    const { host } = this.#shard;
+    for (const each of this.#awaited ?? []) if (this.#reentrant?.release(each)) this.#awaited?.delete(each);
+    // A worker needs a new instance after its `run` was aborted.
+    if (this.#slowForMs() < PATIENCE_MS || host.type.workers !== undefined || !this.#canServe) return;
+    const slow = [...(this.#awaited ?? [])].filter(
+      (each) => isInReentrantCall(each) && each.mayServeAgain && !this.#shard.isInRepair(each.name),
+    );
+    if (slow.length === 0 || host.isTenureLate) return;
+    this.#reentrant ??= new ReentrantCalls(host);
+    if (!this.#reentrant.isDue(this.#slowForMs())) return;
+    this.postpone();
+    for (const each of slow) this.#reentrant?.serve(each);
   }
 
   #slowForMs(): number {
@@ -282,4 +305,8 @@ export class ShardMove {
       if (!host.isStopped) this.check();
     });
   }
+}
+
+function isInReentrantCall({ cell }: Activation): boolean {
+  return cell.concurrentCalls.length > 0;
 }
