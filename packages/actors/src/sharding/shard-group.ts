@@ -167,8 +167,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   /** @internal Lets the shards move ahead of the leave, if the type has tasks. A shard in which a task runs stays. */
   drainTasks(): void {
-    const { actor, drain, hasSuccessor } = this.type;
-    this.#drainsTasks ||= "onTask" in actor.prototype || this.hasFiniteWork;
+    const { actor, drain, hasSuccessor, workers } = this.type;
+    this.#drainsTasks ||= "onTask" in actor.prototype || workers?.willFinish?.() || this.hasFiniteWork;
     if (this.#drainsTasks) drain?.(hasSuccessor?.() === true);
   }
 

@@ -81,6 +81,7 @@ export class EntityHost {
       mayKeep,
       workers: supervise && {
         settled: (shard) => this.#supervisor?.settled(shard),
+        willFinish: (name) => this.#supervisor?.willFinish(name) === true,
         isInUse: (shard) => this.#supervisor?.owns(shard) === true,
       },
     });

@@ -21,6 +21,11 @@ export interface WorkerSpec<Class extends ActorClass> extends Omit<EntitySpec<Cl
    * the oldest host applies. Without `count`, you manage the keys with `add` and `remove`, which needs a store.
    */
   readonly count?: number | undefined;
+  /**
+   * Whether each run ends with `FINISHED`. Rebalancing does not interrupt such a run, and a deploy waits for it. Default:
+   * true for the first 10 minutes of a run, if a worker of the type has finished in the last 10 minutes.
+   */
+  readonly finishes?: boolean | undefined;
   /** Maximum number of workers that this node starts in a second. May be below 1. Default 1,000. */
   readonly startsPerSecond?: number | undefined;
   /**
@@ -39,7 +44,7 @@ export interface WorkerSpec<Class extends ActorClass> extends Omit<EntitySpec<Cl
 export interface WorkerType<Actor extends AnyActor> extends EntityType<Actor> {
   /**
    * Adds a key, so that the cluster keeps a worker running for it. The promise resolves when the key is stored, and
-   * does not wait for the worker to start.
+   * does not wait for the worker to start. If `run` has already begun and then finishes, the worker runs again.
    *
    * @returns false if the key had been added before
    * @throws ActorError `INVALID_OPTION` if the type has a `count`, and the errors of a call to a stored entity
@@ -68,6 +73,7 @@ const WORKER_RULES = Object.freeze({
     what: "a whole number from 0 to 1,000,000",
     holds: (value: unknown) => Number.isInteger(value) && (value as number) >= 0 && (value as number) <= MAX_COUNT,
   },
+  finishes: optionRule.flag,
   startsPerSecond: optionRule.between(0.001, 1_000_000),
   minBackoffMs: optionRule.atLeast(1, "a number of milliseconds"),
   maxBackoffMs: optionRule.atLeast(1, "a number of milliseconds"),
@@ -82,8 +88,10 @@ export function limitsOf(type: string, spec: WorkerSpec<ActorClass>): WorkerLimi
   const { actor, ...options } = spec;
   checkValues(options, WORKER_RULES, (name, what, shown) => invalid(`${name} is ${shown}; it has to be ${what}.`));
   const { count, maxBackoffMs = Math.max(30_000, spec.minBackoffMs ?? 0), startsPerSecond = 1_000, store } = spec;
-  const { minBackoffMs = Math.min(1_000, maxBackoffMs) } = spec;
+  const { finishes, minBackoffMs = Math.min(1_000, maxBackoffMs) } = spec;
   if (count === undefined && store === undefined) throw invalid(`${needsKeys}.`);
+  if (finishes && count !== undefined)
+    throw invalid(`The workers ${type} have a count, so they cannot finish. Remove count or finishes.`);
   if (minBackoffMs > maxBackoffMs) throw invalid(`minBackoffMs is ${minBackoffMs}, which is above maxBackoffMs.`);
   if (typeof actor === "function" && typeof actor.prototype?.run !== "function") {
     throw new ActorError("INVALID_ACTOR", `${actor.name} is no worker: give it the method async run(signal).`);
@@ -94,5 +102,5 @@ export function limitsOf(type: string, spec: WorkerSpec<ActorClass>): WorkerLimi
       `${actor.name} has run among its distributed methods. Only its host may call that: remove it there.`,
     );
   }
-  return { count, startsPerSecond, minBackoffMs, maxBackoffMs };
+  return { count, finishes, startsPerSecond, minBackoffMs, maxBackoffMs };
 }

@@ -126,7 +126,8 @@ export class Activation {
   /** @internal The hook that runs outside the mailbox, and will end by itself. A planned move waits for it. */
   get finiteWork(): string | undefined {
     if (this.cell.isStopping) return undefined;
-    return this.stored?.hasTasks ? "onTask" : undefined;
+    if (this.stored?.hasTasks) return "onTask";
+    return this.task !== undefined && this.#shard.host.type.workers?.willFinish?.(this.name) ? "run" : undefined;
   }
 
   /** @internal Whether code of the program may still run in a stored instance that was dropped. */

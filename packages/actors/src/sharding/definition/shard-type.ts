@@ -47,6 +47,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
 export interface ShardWorkers {
   /** A shard may have opened or closed, or have another owner. */
   readonly settled: (shard: number) => void;
+  /** @internal Whether the present run of a worker will end by itself. Without a name: whether a new run would. */
+  readonly willFinish?: (name?: string) => boolean;
   /** Whether the supervisor refers to the shard. */
   readonly isInUse?: (shard: number) => boolean;
 }

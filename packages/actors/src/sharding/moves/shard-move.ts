@@ -67,6 +67,11 @@ export class ShardMove {
     return this.#keptFor !== undefined || this.#shard.machine.phase === "stopping";
   }
 
+  /** @internal Whether the move is pending, but has asked no actor to stop yet. */
+  get isWaiting(): boolean {
+    return this.#keptFor === "actors" && this.#awaited === undefined;
+  }
+
   /** Whether another node may run the shard already, so that it cannot be kept. */
   get isFinal(): boolean {
     const { member, self } = this.#shard.host.services.node;

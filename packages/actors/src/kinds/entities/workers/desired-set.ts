@@ -26,8 +26,8 @@ export class DesiredSet {
   readonly #onChange: () => void;
   /** The changes that wait for the next write. */
   readonly #changes: Change[] = [];
-  /** The workers that have finished, and wait for their last writes. */
-  readonly #finishing = new Set<string>();
+  /** The workers whose last run began after the last change of their key. */
+  readonly #begun = new Set<string>();
   /** The record's state when it was last seen. */
   #state: string | null = null;
   #isWriting = false;
@@ -48,21 +48,21 @@ export class DesiredSet {
   /** @returns whether the keys have changed */
   change(name: string, isWanted: boolean): Promise<boolean> {
     const change = { name, isWanted, ...Promise.withResolvers<boolean>() };
-    this.#finishing.delete(name);
+    this.#begun.delete(name);
     this.#changes.push(change);
     this.load();
     return change.promise;
   }
 
-  /** Removes a key after the last writes of its worker, unless the key is added again meanwhile. */
+  /** A run begins, which does the work of each `add` so far. */
+  began(name: string): void {
+    this.#begun.add(name);
+  }
+
+  /** Removes a key after the last writes of its worker, unless the key was added again since its run began. */
   async finish(name: string, written: Promise<void> | undefined): Promise<void> {
-    this.#finishing.add(name);
-    try {
-      await written;
-      if (this.#finishing.has(name) && !this.#isEnded) await this.change(name, false);
-    } finally {
-      this.#finishing.delete(name);
-    }
+    await written;
+    if (this.#begun.has(name) && !this.#isEnded) await this.change(name, false);
   }
 
   /** Resolves with {@link names} once they are known. */

@@ -8,6 +8,7 @@ import type { MissingWorker } from "../../extensions/explanations.js";
 import { CRASH_WINDOW_MS, type CrashCounts, WATCH_MS } from "./crash-counts.js";
 import type { DesiredSet } from "./desired-set.js";
 import { FINISHED } from "./finished.js";
+import type { FiniteRuns } from "./finite-runs.js";
 import type { StartQueue } from "./start-queue.js";
 
 /** The sender of starts. It differs from this node, so that a refused start does not hold back the node's calls. */
@@ -43,6 +44,7 @@ export interface Supervision {
   /** A worker that has run for so long has no failures in a row any more. */
   readonly maxBackoffMs: number;
   readonly crashes: CrashCounts;
+  readonly finiteRuns: FiniteRuns;
   mayStartIn(shard: Shard): boolean;
   /** Undefined with a fixed count. */
   desiredSetOf(shard: Shard): DesiredSet | undefined;
@@ -124,7 +126,7 @@ export class SupervisedWorker {
     const backoff = crashes.backoffOf(this.name);
     if (!this.#supervision.mayStartIn(shard)) this.#become("owner");
     else if (backoff !== undefined) this.#suspect(backoff.crashes, backoff.delayMs);
-    else if (shard.move.isPending && this.#mayDelayMove) {
+    else if (shard.move.isPending && !shard.move.isWaiting && this.#mayDelayMove) {
       this.#mayDelayMove = false;
       this.#pause("owner", MOVE_MS);
     } else {
@@ -274,6 +276,7 @@ export class SupervisedWorker {
       if (signal.aborted) return;
       this.#shard.host.later(CRASH_WINDOW_MS, () => forgetRuns(stored));
     }
+    desiredSet?.began(this.name);
     const result = await asRunOf({ services, name: this.name, onUncaught }, () => actor.run(signal));
     // Ignore `FINISHED` after an abort: an aborted loop reaches the same `return` as a loop that has done all its work.
     if (result !== FINISHED || signal.aborted) return;
@@ -282,6 +285,7 @@ export class SupervisedWorker {
         "run() returned FINISHED, but its type has a fixed count. Host it with a store and without count",
       );
     }
+    this.#supervision.finiteRuns.finished();
     await desiredSet.finish(this.name, stored?.handle.flush());
     this.#hasFinished = true;
   }

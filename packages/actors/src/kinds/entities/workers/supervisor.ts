@@ -3,6 +3,7 @@ import type { MissingWorker, WorkersExplanation } from "../../extensions/explana
 import { keyOf, nameOf, SHARDS } from "../shards/entity-name.js";
 import type { CrashCounts } from "./crash-counts.js";
 import { DesiredSet } from "./desired-set.js";
+import { FiniteRuns } from "./finite-runs.js";
 import { StartQueue } from "./start-queue.js";
 import { SupervisedWorker, type Supervision } from "./supervised-worker.js";
 import { WorkerKeys } from "./worker-keys.js";
@@ -15,6 +16,7 @@ const LOGGED = { failures: 20, inMs: 10_000 };
 
 export interface WorkerLimits {
   readonly count: number | undefined;
+  readonly finishes?: boolean | undefined;
   readonly startsPerSecond: number;
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
@@ -37,6 +39,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   readonly crashes: CrashCounts;
   readonly maxBackoffMs: number;
   readonly count: number | undefined;
+  readonly finiteRuns: FiniteRuns;
   readonly #plan: WorkerPlan;
   readonly #shards = new Map<number, OwnedShard>();
   /** By shard, the number of workers that should run here, whether or not this node owns the shard yet. */
@@ -51,12 +54,13 @@ export class Supervisor implements Supervision, WorkerCensus {
     group: ShardGroup,
     plan: WorkerPlan,
     crashes: CrashCounts,
-    { count, maxBackoffMs, minBackoffMs, startsPerSecond }: WorkerLimits,
+    { count, finishes, maxBackoffMs, minBackoffMs, startsPerSecond }: WorkerLimits,
   ) {
     this.group = group;
     this.#plan = plan;
     this.crashes = crashes;
     this.count = count;
+    this.finiteRuns = new FiniteRuns(group.services, group.type.name, finishes);
     this.queue = new StartQueue(group, startsPerSecond, (worker) => worker.start());
     this.minBackoffMs = minBackoffMs;
     this.maxBackoffMs = maxBackoffMs;
@@ -85,6 +89,13 @@ export class Supervisor implements Supervision, WorkerCensus {
     return this.#shards.has(number);
   }
 
+  /** See `ShardWorkers.willFinish`. */
+  willFinish(name: string | undefined): boolean {
+    if (name === undefined) return this.finiteRuns.willFinish(0);
+    const worker = this.#workerOf(name);
+    return worker !== undefined && this.finiteRuns.willFinish(this.group.services.node.clock.now() - worker.since);
+  }
+
   sizeOf(number: number): number | undefined {
     return this.#shards.get(number)?.desiredSet?.names?.size;
   }
@@ -95,8 +106,8 @@ export class Supervisor implements Supervision, WorkerCensus {
 
   /** Whether workers may start in a shard. They wait for the plan, which may assign the shard to another node. */
   mayStartIn({ isOpen, move, number }: Shard): boolean {
-    const { isLeaving, services } = this.group;
-    const stays = move.delay === undefined ? !isLeaving : move.delay === "blocked";
+    const { holdsTasks, services } = this.group;
+    const stays = move.delay === undefined ? !holdsTasks : move.delay === "blocked";
     return isOpen && stays && move.owner === services.node.self.id && this.#plan.has(number);
   }
 
@@ -106,7 +117,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   readonly repaired = (name: string): void => {
-    this.#shards.get(this.group.type.slotOf(name))?.workers.get(name)?.repaired();
+    this.#workerOf(name)?.repaired();
   };
 
   counted(change: number): void {
@@ -163,6 +174,10 @@ export class Supervisor implements Supervision, WorkerCensus {
       missing,
       ...(problem && { problem }),
     };
+  }
+
+  #workerOf(name: string): SupervisedWorker | undefined {
+    return this.#shards.get(this.group.type.slotOf(name))?.workers.get(name);
   }
 
   #own(shard: Shard): OwnedShard {
