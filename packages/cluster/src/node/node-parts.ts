@@ -30,6 +30,6 @@ export interface NodeParts {
   readonly backend: UsedBackend | undefined;
   readonly protection: Protection;
   readonly fatalLoss: FatalLossWatch;
-  readonly stopping: { readonly isEndHandled: boolean };
+  readonly stopping: { readonly isEndHandled: boolean; readonly isDevelopment?: boolean };
   readonly situation: ReturnType<typeof nodeSituation>;
 }
