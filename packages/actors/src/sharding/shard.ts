@@ -163,15 +163,10 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
     });
   }
 
-  /** @internal */
-  isInRepair(name: string): boolean {
-    return this.#repairs?.has(name) === true;
-  }
-
   isReady(name: string, hasOwn: boolean): boolean {
     const activation = this.residents.get(name);
     if (activation !== undefined) return !activation.cell.isStopping;
-    if (!this.host.guard.mayBegin() || this.isInRepair(name)) return false;
+    if (!this.host.guard.mayBegin() || this.#repairs?.has(name) === true) return false;
     // While a move waits for actors, start another actor only for a call from this node. A stopping actor may wait for
     // that call, and the next owner waits for the stopping actor.
     if (this.move.isFinishing) return hasOwn && !this.#isDisputed() && !this.move.isParked(name);

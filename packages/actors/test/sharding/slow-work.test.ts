@@ -92,6 +92,17 @@ describe("a task", () => {
     expect(await world.call("where")).toContain(1);
   });
 
+  it("is aborted if its node is downed while it waits to leave", async () => {
+    await using world = await setUp(2);
+    await world.call("ask");
+    await world.poll(1);
+    const left = leaveWithin(world.first, WITHIN_MS);
+    await world.poll(5);
+    world.systems[1]?.cluster.down(world.first.cluster.node);
+    await world.clock.settle(left, 10_000);
+    expect(world.count("aborted")).toBeGreaterThan(0);
+  });
+
   it.each([1, 2])("ends before the first of %i nodes leaves, while another node joins", async (nodes) => {
     await using world = await setUp(nodes);
     await world.call("ask");

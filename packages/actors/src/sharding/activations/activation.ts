@@ -72,6 +72,8 @@ export class Activation {
   seenAt = 0;
   /** Whether it was told to stop, and did not stop itself. */
   isPassivating = false;
+  /** @internal False if anything else needs the stop, such as a repair or a lost lock. */
+  stopsOnlyForMove = false;
   /** Whether it has a state that `onPassivate` has not returned yet. */
   holdsState = false;
   /** Since when its `onPassivate` fails. */
@@ -157,12 +159,20 @@ export class Activation {
 
   /** Stops after the current call. @param drains whether it first handles the calls that wait */
   passivate(drains = false): void {
+    this.stopsOnlyForMove = false;
     if (this.cell.isStopping) return;
     this.isPassivating = true;
     this.#shard.host.type.single?.onServing(false);
     void (drains ? this.#shard.host.services.drainNamed(this.name) : this.#shard.host.services.stopNamed(this.name));
     this.task?.abort();
     this.stored?.abortTasks();
+  }
+
+  /** @internal */
+  passivateForMove(): void {
+    if (this.cell.isStopping) return;
+    this.passivate();
+    this.stopsOnlyForMove = true;
   }
 
   /** @internal Whether its stop can be taken back. After a failed commit, its fields may have values that it did not store. */

@@ -15,8 +15,6 @@ export interface MovingShard {
   readonly host: ActivationHost & { readonly isTenureLate?: boolean; readonly isCordoned?: boolean };
   readonly machine: OwnershipMachine;
   readonly residents: ReadonlyMap<string, Activation>;
-  /** @internal */
-  isInRepair(name: string): boolean;
   /** Packs the states for the next owner. @returns false if they have to stay */
   packStates(mustMove: boolean): boolean;
   /** Tells the machine that all actors have stopped, or that the shard stays. */
@@ -153,7 +151,7 @@ export class ShardMove {
       }
       this.#awaited = new Set(activations.values());
       this.#checkLater();
-      for (const activation of [...activations.values()]) activation.passivate();
+      for (const activation of [...activations.values()]) activation.passivateForMove();
     }
     this.#finish();
   }
@@ -224,7 +222,7 @@ export class ShardMove {
     // A worker needs a new instance after its `run` was aborted.
     if (this.#slowForMs() < PATIENCE_MS || host.type.workers !== undefined || !this.#canServe) return;
     const slow = [...(this.#awaited ?? [])].filter(
-      (each) => isInReentrantCall(each) && each.mayServeAgain && !this.#shard.isInRepair(each.name),
+      (each) => isInReentrantCall(each) && each.mayServeAgain && each.stopsOnlyForMove,
     );
     if (slow.length === 0 || host.isTenureLate) return;
     this.#reentrant ??= new ReentrantCalls(host);
