@@ -98,7 +98,7 @@ describe("a task", () => {
     await world.poll(1);
     const left = leaveWithin(world.first, WITHIN_MS);
     await world.poll(5);
-    world.systems[1]?.cluster.down(world.first.cluster.node);
+    world.systems[1]?.cluster.down(world.first.cluster.self);
     await world.clock.settle(left, 10_000);
     expect(world.count("aborted")).toBeGreaterThan(0);
   });
