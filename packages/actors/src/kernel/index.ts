@@ -50,11 +50,14 @@ export {
   actorId,
   type CallOptions,
   callerOf,
+  callsOf,
+  hasQuery,
   intercept,
   isActorName,
   isShapeKey,
   POOL_SHAPE,
   parseActorId,
+  QUERY_SUFFIX,
   Reference,
   type RefShape,
   readerOf,
@@ -115,6 +118,7 @@ export {
 } from "./lifecycle/actor-services.js";
 export { LocalActors } from "./lifecycle/local-actors.js";
 export type { DrainingStreams } from "./lifecycle/open-streams.js";
+export { runningQuery } from "./lifecycle/query-run.js";
 export { movingWork, SlowHooks } from "./lifecycle/slow-hooks.js";
 export { streamProgress } from "./lifecycle/stream-progress.js";
 export { HungTasks } from "./retries/hung-tasks.js";

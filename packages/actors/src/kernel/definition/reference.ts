@@ -219,6 +219,17 @@ export interface RefShape {
 
 /** Follows the names of generators in the key of a shape. */
 export const STREAM_SUFFIX = "$stream$";
+/** The key of a shape has each query twice, once with this suffix. To older nodes, that is one more method. */
+export const QUERY_SUFFIX = "$query$";
+
+/** The methods of a shape that return a promise. */
+export function callsOf({ key }: RefShape): string[] {
+  return key.split(",").filter((name) => !name.endsWith(STREAM_SUFFIX) && !name.endsWith(QUERY_SUFFIX));
+}
+
+export function hasQuery({ key }: RefShape, method: string): boolean {
+  return `,${key},`.includes(`,${method}${QUERY_SUFFIX},`);
+}
 
 /** Whether a value of another node can be the key of a shape. */
 export function isShapeKey(value: unknown): value is string {
@@ -261,7 +272,7 @@ export function refShape(key: string): RefShape {
   };
   for (const each of key.split(",")) {
     const name = each.endsWith(STREAM_SUFFIX) ? each.slice(0, -STREAM_SUFFIX.length) : each;
-    const call = callerOf(name, shape);
+    const call = callerOf(name, shape, hasQuery(shape, name));
     const read = function (this: Reference, ...args: unknown[]): StreamReader {
       return readerOf(this, name, () => call.apply(this, args));
     };
@@ -273,14 +284,18 @@ export function refShape(key: string): RefShape {
 }
 
 /** The method of a reference that makes a call. */
-export function callerOf(name: string, shape: RefShape): (this: Reference, ...args: unknown[]) => Promise<unknown> {
+export function callerOf(
+  name: string,
+  shape: RefShape,
+  isQuery = false,
+): (this: Reference, ...args: unknown[]) => Promise<unknown> {
   return function (...args) {
     const scope = outputScope();
     const { [OPTIONS]: options, [TARGET]: target } = this;
     const tally = target.tallyOf?.(name, shape.className ?? undefined);
     if (scope === undefined) return target.call(name, args, options, undefined, tally);
     // The scope may refuse the call before it is sent.
-    return tallied(callIn(scope, this, name, args), tally, tally ? target.id.name : "", options);
+    return tallied(callIn(scope, this, name, args, isQuery), tally, tally ? target.id.name : "", options);
   };
 }
 
@@ -297,9 +312,15 @@ export function readerOf(ref: Reference, name: string, call: () => Promise<unkno
   return new StreamReader(name, open, ref[OPTIONS], countFailure, resumption);
 }
 
-function callIn(scope: OutputScope, ref: Reference, method: string, args: unknown[]): Promise<unknown> {
+function callIn(
+  scope: OutputScope,
+  ref: Reference,
+  method: string,
+  args: unknown[],
+  isQuery: boolean,
+): Promise<unknown> {
   const call = (held: unknown[]) => ref[TARGET].call(method, held, ref[OPTIONS]);
-  return ref[OPTIONS]?.readOnly === true ? inScope(undefined, call, args) : scope.send(args, call);
+  return isQuery || ref[OPTIONS]?.readOnly === true ? inScope(undefined, call, args) : scope.send(args, call);
 }
 
 /** Whether a value is a reference to an actor. Also recognises references of another copy of this package. */

@@ -4,12 +4,12 @@ import {
   ActorError,
   type ActorServices,
   type AnyActorRef,
+  callsOf,
   type Delivery,
   isInRunOf,
   methodTable,
   Refusal,
   requireServer,
-  STREAM_SUFFIX,
 } from "../../kernel/index.js";
 import { countStates, hostsKey, MovingTarget, Ownership, type ShardGroup } from "../../sharding/index.js";
 import type { EntityTypeExplanation, ExtensionExplanations } from "../extensions/explanations.js";
@@ -307,7 +307,7 @@ export class NodeEntities {
   #offerMethods(known: KnownType, actor: ActorClass): void {
     const { className, shape } = methodTable(actor);
     const methods = this.#services.shared.operatedTypes.get(known.type)?.methods;
-    for (const method of shape.key.split(",").filter((each) => !each.endsWith(STREAM_SUFFIX))) {
+    for (const method of callsOf(shape)) {
       methods?.set(method, async (key, args) => {
         const target = Object.assign(this.#target(known, nameOf(known.type, key)), { className });
         return await target.call(method, args, undefined, undefined, target.tallyOf(method));

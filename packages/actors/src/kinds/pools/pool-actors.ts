@@ -6,6 +6,7 @@ import {
   type ActorServices,
   type AnyActorRef,
   actorId,
+  QUERY_SUFFIX,
   STREAM_SUFFIX,
   shapeOf,
   type Target,
@@ -69,6 +70,7 @@ export class PoolActors {
   #actors = new Map<AnyActorRef, PooledActor>();
   /** For each method of the last actors that were listed, whether it is a generator. */
   #streams = new Map<string, boolean>();
+  #queries: Set<string> | undefined;
   #className: string | undefined;
   #isStale = true;
 
@@ -94,6 +96,11 @@ export class PoolActors {
   isStream(method: string): boolean | undefined {
     if (this.#isStale) this.#refresh();
     return this.#streams.get(method);
+  }
+
+  /** False until the pool has seen an actor. */
+  isQuery(method: string): boolean {
+    return this.#queries?.has(method) === true;
   }
 
   all(): PooledActor[] {
@@ -205,9 +212,12 @@ export class PoolActors {
     for (const [ref, actor] of known) if (!this.#actors.has(ref)) this.#exclude(actor);
     if (listing.length === 0) return;
     this.#streams = new Map();
+    this.#queries = undefined;
     for (const { className, key } of new Set(listing.map(shapeOf))) {
       this.#className ??= className ?? undefined;
       for (const each of key.split(",")) {
+        if (each.endsWith(QUERY_SUFFIX))
+          this.#queries = new Set(this.#queries).add(each.slice(0, -QUERY_SUFFIX.length));
         const isStream = each.endsWith(STREAM_SUFFIX);
         this.#streams.set(isStream ? each.slice(0, -STREAM_SUFFIX.length) : each, isStream);
       }

@@ -93,10 +93,11 @@ export function poolReference(pool: Pool, options: PoolOptions): AnyActorRef {
 
 function methodOf(name: string): (this: Reference & AnyActorRef, ...args: unknown[]) => unknown {
   const call = callerOf(name, SHAPE);
+  const query = callerOf(name, SHAPE, true);
   return function (...args) {
     const { actors } = (targetOf(this) as PoolTarget).pool;
     const isStream = actors.isStream(name);
-    if (isStream === false) return call.apply(this, args);
+    if (isStream === false) return (actors.isQuery(name) ? query : call).apply(this, args);
     const open = () => call.apply(this, args);
     return isStream ? readerOf(this, name, open) : promiseOrStream(this, name, open, () => actors.isStream(name));
   };

@@ -3,8 +3,9 @@ import {
   ActorError,
   type AnyActorRef,
   type CallContext,
+  callsOf,
+  hasQuery,
   POOL_SHAPE,
-  STREAM_SUFFIX,
   shapeOf,
   targetOf,
   titleOf,
@@ -41,6 +42,10 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
   }
   const { actor } = access;
   const send = (method: string, given: readonly unknown[]): void => {
+    if (hasQuery(shapeOf(receiver), method)) {
+      const why = "it is a query, and a send drops the result. Call it instead";
+      throw new ActorError("INVALID_OPTION", `${titleOf(actor)} cannot send ${method} to ${titleOf(to)}: ${why}.`);
+    }
     const args = encode(rules, actor, `the arguments of ${method}`, given);
     const [before, context] = [access.read(), rules.context()];
     const ownBytes = args.bytes + (context ? sized({ context }).bytes : 0) + method.length + FRAME_BYTES.send;
@@ -67,9 +72,7 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
       sections.wakeBy(at + RESUME_MS);
     }, true);
   };
-  const methods = shapeOf(receiver)
-    .key.split(",")
-    .filter((method) => !method.endsWith(STREAM_SUFFIX));
+  const methods = callsOf(shapeOf(receiver));
   return Object.fromEntries(methods.map((method) => [method, (...args: unknown[]) => send(method, args)]));
 }
 
