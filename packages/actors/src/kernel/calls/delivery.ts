@@ -4,7 +4,7 @@ import type { ActorStorage } from "../definition/actor-storage.js";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { Behaviour, MethodTable } from "../definition/distributed-methods.js";
 import type { Follower } from "../diagnosis/call-chains.js";
-import type { OutputScope } from "../interception/output-scope.js";
+import type { Once, OutputScope } from "../interception/output-scope.js";
 
 /** The method of the call with which a sender asks again after a timeout. It may be waiting for its own send. */
 export const REPEATED_SEND = "a repeated send";
@@ -21,6 +21,8 @@ export interface Delivery extends CallEnd {
   readonly method: string;
   /** @internal Among the calls of its node to this node. Undefined for notifications. */
   readonly number?: number;
+  /** @internal */
+  readonly once?: Once | undefined;
   /** Whether it is only for this instance of the actor, and not for the next one of that name. */
   readonly isPersonal?: boolean;
   /** Approximate size of a call of another node. 0 for deliveries of this node. */
@@ -66,6 +68,8 @@ export interface CellStorage {
   holdsCalls(): boolean;
   /** A call starts. @returns the scope of its method, which ends it when its writes are durable; null if it was refused */
   begin(end: CallEnd): (CallEnd & OutputScope) | null;
+  /** @internal Whether the confirmed state is the current one. If not, it fails the query, or releases or stops the cell later. */
+  permitsQuery?(query: Pick<CallEnd, "fail">): boolean;
   /** Holds a value of a stream until the writes before it are durable. */
   pass<Value>(value: Value): Value | Promise<Value>;
 }

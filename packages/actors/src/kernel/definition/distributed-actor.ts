@@ -9,6 +9,8 @@ import type { ActorId, AnyActorRef } from "./reference.js";
 export const CONTEXT: unique symbol = Symbol.for("@rollcall/cluster.actorContext") as never;
 /** The names given to `DistributedActor.with`, on the class. */
 export const NAMES: unique symbol = Symbol.for("@rollcall/cluster.actorMethods") as never;
+/** Those of the names that are queries. */
+export const QUERIES: unique symbol = Symbol.for("@rollcall/cluster.actorQueries") as never;
 
 declare const METHODS: unique symbol;
 
@@ -26,12 +28,30 @@ export abstract class DistributedActor<Methods extends string = never> {
    * Creates a base class with these distributed methods, for programs without decorators.
    *
    *     class Greeter extends DistributedActor.with("greet") { … }
+   *
+   * On a subclass, it adds methods to those of that class:
+   *
+   *     class Lamp extends Device.with("dim") { … }
+   *
+   * The methods in `queries` are distributed, too. A query only reads, and runs at once on the confirmed state:
+   *
+   *     class Show extends DistributedActor.with("hold", { queries: ["status"] }) { … }
    */
-  static with<Names extends string>(...names: Names[]): abstract new () => DistributedActor<Names> {
-    abstract class NamedActor extends DistributedActor<Names> {
-      static readonly [NAMES]: readonly string[] = Object.freeze(names);
+  static with<Names extends string, Base = unknown>(
+    this: Base,
+    ...names: (Names | { readonly queries: readonly Names[] })[]
+  ): WithMethods<Base, Names> {
+    // biome-ignore lint/complexity/noThisInStatic: it is the subclass, or no class if the function was passed on
+    const receiver = Object(this);
+    const base: typeof DistributedActor = receiver.prototype instanceof DistributedActor ? receiver : DistributedActor;
+    const inherited = (key: symbol): readonly unknown[] => Reflect.get(base, key) ?? [];
+    const methods = names.flatMap<unknown>((each) => queriesIn(each) ?? [each]);
+    const queries = names.flatMap((each) => queriesIn(each) ?? []);
+    abstract class NamedActor extends base<Names> {
+      static readonly [NAMES] = Object.freeze([...inherited(NAMES), ...methods]);
+      static readonly [QUERIES] = Object.freeze([...inherited(QUERIES), ...queries]);
     }
-    return NamedActor;
+    return NamedActor as unknown as WithMethods<Base, Names>;
   }
 
   /**
@@ -54,11 +74,40 @@ export abstract class DistributedActor<Methods extends string = never> {
   protected terminated?(termination: ActorTermination): void | Promise<void>;
 }
 
+/** Undefined for anything but `{ queries: […] }`. The table of methods reports what is neither that nor a name. */
+function queriesIn(argument: unknown): readonly unknown[] | undefined {
+  const { queries, ...others } = Object(argument);
+  return Array.isArray(queries) && Object.keys(others).length === 0 ? queries : undefined;
+}
+
+/** The result of `with`. It names only public types, so that the compiler can write it into declarations. */
+type WithMethods<Base, Names extends string> =
+  IsSubclass<Base> extends true
+    ? // biome-ignore lint/suspicious/noExplicitAny: only with any[] does the compiler keep the parameters of the base
+      Base & (abstract new (...args: any[]) => { readonly "~distributed"?: Record<Names, true> })
+    : (abstract new () => DistributedActor<Names>) & Pick<typeof DistributedActor, "with">;
+
+/** The last case is for a class with a protected constructor. */
+type IsSubclass<Base> = Base extends abstract new (
+  ...args: never[]
+) => infer Actor
+  ? AnyActor extends Actor
+    ? false
+    : true
+  : Base extends { readonly prototype: AnyActor }
+    ? true
+    : false;
+
 /** Any actor. */
 export type AnyActor = DistributedActor<string>;
 
 /** The names of the distributed methods of an actor. */
-export type MethodsOf<Actor> = Actor extends { readonly [METHODS]?: infer Names extends string } ? Names : never;
+export type MethodsOf<Actor> = Actor extends {
+  readonly [METHODS]?: infer Names extends string;
+  readonly "~distributed"?: infer Added;
+}
+  ? Names | (keyof NonNullable<Added> & string)
+  : never;
 
 /**
  * A reference to an actor on any node. The reference has the actor's distributed methods. Each method returns a

@@ -1,8 +1,8 @@
 import { describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../errors/actor-error.js";
 import type { ActorClass } from "./actor-class.js";
-import { type AnyActor, type MethodsOf, NAMES } from "./distributed-actor.js";
-import { type RefShape, refShape, STREAM_SUFFIX } from "./reference.js";
+import { type AnyActor, type MethodsOf, NAMES, QUERIES } from "./distributed-actor.js";
+import { isShapeKey, QUERY_SUFFIX, type RefShape, refShape, STREAM_SUFFIX } from "./reference.js";
 
 /** The part of Standard Schema, version 1 (https://standardschema.dev), that is used here. */
 export interface StandardSchema<Output = unknown> {
@@ -25,6 +25,8 @@ export interface SchemaIssue {
 export interface DistributedOptions {
   /** A schema for each parameter. Calls that do not match fail with `INVALID_ARGUMENTS`. Default: no validation. */
   readonly parameters?: readonly StandardSchema[] | undefined;
+  /** Whether the method only reads. A query runs at once on the confirmed state, beside the mailbox. Default `false`. */
+  readonly query?: boolean | undefined;
 }
 
 /** The options of `@distributed()`, on the method. Registered, because two copies of this package may be installed. */
@@ -54,6 +56,8 @@ export interface MethodTable {
   readonly methods: ReadonlyMap<string, Schemas>;
   /** The methods that are generators. Undefined if there is none. */
   readonly streams?: ReadonlySet<string> | undefined;
+  /** The methods that are queries. Undefined if there is none. */
+  readonly queries?: ReadonlySet<string> | undefined;
   /** The shape of references to its actors. */
   readonly shape: RefShape;
   readonly reentrant: boolean;
@@ -65,6 +69,7 @@ interface ActorStatics {
   readonly name: string;
   readonly prototype: AnyActor;
   readonly [NAMES]?: readonly string[];
+  readonly [QUERIES]?: readonly string[];
   readonly reentrant?: unknown;
   readonly parameters?: Readonly<Record<string, Schemas | undefined>>;
 }
@@ -100,12 +105,14 @@ function makeTable(actor: ActorStatics): MethodTable {
   const methods = new Map<string, Schemas>();
   for (const name of names) {
     if (typeof name !== "string")
-      fail(`gives DistributedActor.with(…) ${describeValue(name)}: pass each name as a string`);
+      fail(
+        `gives DistributedActor.with(…) ${describeValue(name)}: pass each name as a string, and queries as { queries: ["name"] }`,
+      );
     if (RESERVED.test(name)) fail(`cannot have a distributed method called ${name}: choose another name`);
     // The names are part of references on the wire, where commas separate them.
     if (!/^[\w$]{1,256}$/.test(name))
       fail(`cannot have a distributed method called ${name}: use letters, digits, _ and $`);
-    if (named !== undefined && !named.includes(name)) {
+    if (named !== undefined && !named.includes(name) && !marksOf(unnamedBase(actor).prototype).has(name)) {
       fail(`marks ${name} as distributed, but does not name it in DistributedActor.with(…)`);
     }
     const implementation: unknown = Reflect.get(actor.prototype, name);
@@ -120,14 +127,29 @@ function makeTable(actor: ActorStatics): MethodTable {
     if (!methods.has(name)) fail(`gives parameters for ${name}, which is not distributed`);
   }
   const streams = [...methods.keys()].filter((name) => shapeName(actor.prototype, name) !== name);
+  const queries = [...names].filter((name) => actor[QUERIES]?.includes(name) || marks.get(name)?.query === true);
+  for (const name of streams) {
+    if (queries.includes(name)) fail(`cannot have the generator ${name} as a query: declare it as an ordinary method`);
+  }
+  const shape = shapeFor(actor, [...names, ...queries.map((name) => name + QUERY_SUFFIX)]);
+  if (queries.length > 0 && !isShapeKey(shape.key))
+    fail(
+      "has too many methods or too long a name: of 256 methods, a query counts as two, and has up to 249 characters",
+    );
   return {
     className: actor.name || "actor",
     methods,
     streams: streams.length === 0 ? undefined : new Set(streams),
-    shape: shapeFor(actor, [...methods.keys()]),
+    queries: queries.length === 0 ? undefined : new Set(queries),
+    shape,
     reentrant: actor.reentrant === true,
     numbered: 0,
   };
+}
+
+/** The class on which `with` was first called. Its decorators alone name its methods. */
+function unnamedBase(actor: ActorStatics): ActorStatics {
+  return actor[NAMES] === undefined ? actor : unnamedBase(Object.getPrototypeOf(actor));
 }
 
 /** The name of a method in the shape of references, which says whether it is a generator. */
@@ -136,7 +158,7 @@ function shapeName(prototype: object, name: string): string {
   return isStream ? name + STREAM_SUFFIX : name;
 }
 
-/** An override of a marked method is marked too. */
+/** An override of a marked method is marked too. An override of a query is a query, because callers rely on that. */
 function marksOf(prototype: object): Map<string, DistributedOptions> {
   const marks = new Map<string, DistributedOptions>();
   for (let at: object | null = prototype; at !== null && at !== Object.prototype; at = Object.getPrototypeOf(at)) {
@@ -144,6 +166,7 @@ function marksOf(prototype: object): Map<string, DistributedOptions> {
       const { value } = Object.getOwnPropertyDescriptor(at, name) as PropertyDescriptor;
       const mark: DistributedOptions | undefined = typeof value === "function" ? value[MARK] : undefined;
       if (mark !== undefined && !marks.has(name)) marks.set(name, mark);
+      else if (mark?.query === true) marks.set(name, { ...marks.get(name), query: true });
     }
   }
   return marks;

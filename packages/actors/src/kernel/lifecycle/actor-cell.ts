@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import type { TurnScheduler, Work } from "@rollcall/core/internal";
-import { callSafely } from "@rollcall/core/internal";
+import { callSafely, queueMicrotask } from "@rollcall/core/internal";
 import type { CallEnd, CellStorage, Delivery, TerminationListener } from "../calls/delivery.js";
 import type { AnyActor } from "../definition/distributed-actor.js";
 import type { Behaviour } from "../definition/distributed-methods.js";
@@ -13,7 +13,9 @@ import { CellStop } from "./cell-stop.js";
 import { guardedClock, guardListeners } from "./guarded-callbacks.js";
 import { heldBy } from "./held-by.js";
 import type { NodeOverload } from "./node-overload.js";
+import { isQuery, OpenQueries } from "./open-queries.js";
 import type { OpenStreams } from "./open-streams.js";
+import { runningQuery } from "./query-run.js";
 import type { WaitingBytes } from "./waiting-bytes.js";
 
 /** What all actors of a node share. */
@@ -80,6 +82,8 @@ export class ActorCell implements Work {
   #stopping: CellStop | undefined;
   #cause: unknown;
   #watchers: Set<TerminationListener> | undefined;
+  /** @internal Only declared, so that actors without queries have no such field. Undefined while no query is open. */
+  declare private queries: OpenQueries | undefined;
 
   constructor(
     name: string,
@@ -104,7 +108,13 @@ export class ActorCell implements Work {
 
   /** Whether no call is in progress or waits, and no stream is open. */
   get isIdle(): boolean {
+    if (this.isQueried) return false;
     return this.#active === 0 && !this.#isHookRunning && this.#admission?.hasCalls !== true && this.streams === 0;
+  }
+
+  /** @internal Whether a caller waits for a query. */
+  get isQueried(): boolean {
+    return this.queries?.isAwaited === true;
   }
 
   /** Whether a call is in progress. */
@@ -137,9 +147,10 @@ export class ActorCell implements Work {
     return this.#owner.streams.count(this);
   }
 
-  /** The signal of the generator that is executing, or else of the call that started last. */
+  /** The signal of the query or generator that is executing, or else of the call that started last. */
   get signal(): AbortSignal | undefined {
-    return this.#owner.streams.signalOf(this) ?? this.call?.signal;
+    const query = this.group.table.queries && runningQuery(this);
+    return query?.call.signal ?? this.#owner.streams.signalOf(this) ?? this.call?.signal;
   }
 
   get isStopping(): boolean {
@@ -200,9 +211,10 @@ export class ActorCell implements Work {
     return isBlocking && blocker.isGivenUp !== false && this.#admission?.hasNewCalls() ? blocker : undefined;
   }
 
-  /** The longest timeout of the calls in the mailbox. */
+  /** The longest timeout of the calls in the mailbox, and of the open queries. */
   get timeoutMs(): number | undefined {
-    return this.#admission?.longestTimeoutMs();
+    const queuedMs = this.#admission?.longestTimeoutMs();
+    return this.queries?.all.reduce((ms, { call }) => Math.max(ms, call.timeoutMs ?? 0), queuedMs ?? 0) ?? queuedMs;
   }
 
   /** Whether a further call would not have to wait. */
@@ -238,8 +250,16 @@ export class ActorCell implements Work {
     }).then(() => this.#proceed());
   }
 
+  /** @internal An actor that stops takes queries until its last call has ended, because that call may wait for one. */
+  takesQuery(delivery: Delivery): boolean {
+    return (
+      isQuery(this.group.table, delivery) && (this.#stopping === undefined || (this.#active > 0 && !this.hasEnded))
+    );
+  }
+
   /** Handles or queues a call. @returns false if only the process is busy, not the actor: try again in the next turn */
   deliver(delivery: Delivery): boolean {
+    if (this.takesQuery(delivery)) return this.#openQueries().deliver(delivery);
     if (this.#stopping !== undefined) {
       this.#observed(delivery).fail(actorStopped(this.name, this.#cause));
     } else if (this.#canRun()) {
@@ -264,6 +284,7 @@ export class ActorCell implements Work {
       if (this.#isScheduled) this.#admission?.noteMissedTurn();
     }
     this.#admission?.noteGivenUp();
+    this.queries?.noteGivenUp();
     this.#noteOrphan();
     this.#dropUnusedAdmission();
   }
@@ -271,6 +292,7 @@ export class ActorCell implements Work {
   /** Removes all calls that were given up from the mailbox. */
   dropGivenUp(): void {
     this.#admission?.sweep();
+    this.queries?.sweep();
     this.#noteOrphan();
     this.#dropUnusedAdmission();
   }
@@ -306,6 +328,8 @@ export class ActorCell implements Work {
     const stopped = this.drain();
     const refused = this.#owner.passOn(this, waiting);
     this.#owner.turns.each(refused, (delivery) => this.#observed(delivery).fail(refusal()));
+    // Queries that wait for a hook share the fate of the mailbox, because the start may have failed.
+    if (this.#isHookRunning) this.#endQueries(refusal);
     return stopped;
   }
 
@@ -333,6 +357,7 @@ export class ActorCell implements Work {
       if (call.from !== undefined || (failsOwn && call.isPersonal !== true)) call.fail(failure(call));
       else if (call.isPersonal) call.abort?.();
     }
+    this.#endQueries(failure);
     this.#owner.streams.interrupt(this);
     this.#finish();
   }
@@ -346,6 +371,7 @@ export class ActorCell implements Work {
 
   /** Goes on with the calls that the guard of the group, or the storage, has held. */
   release(): void {
+    this.queries?.release();
     if (this.#admission?.hasCalls !== true || this.#isScheduled || !this.#isReady()) return;
     this.#isScheduled = true;
     this.#owner.turns.act(this);
@@ -378,6 +404,36 @@ export class ActorCell implements Work {
     const calls = this.waiting + (this.#admission?.delayed ?? 0);
     this.#dropUnusedAdmission();
     this.#observed(delivery).fail(mailboxFull(name, limit, calls, this.#owner.waitingBytes));
+  }
+
+  #openQueries(): OpenQueries {
+    this.queries ??= new OpenQueries(this, {
+      turns: this.#owner.turns,
+      waitingBytes: this.#owner.waitingBytes,
+      limit: this.#mailboxSize,
+      isHookRunning: () => this.#isHookRunning,
+      observed: (call) => this.#observed(call),
+      invoke: (query) => {
+        // A drain takes this number for progress, so queries must not hide a method that hangs.
+        if (this.#active === 0) this.handled++;
+        return query.call.invoke(this.#actor, this.group.table, this.name, query);
+      },
+      threw: (call, error) => this.#threw(call, error),
+      changed: (queries) => {
+        this.queries = queries.isEmpty ? undefined : queries;
+        if (this.#stopping !== undefined && !this.isQueried) queueMicrotask(() => this.#proceed());
+      },
+    });
+    return this.queries;
+  }
+
+  #passQueriesOn(mustEnd = false): void {
+    this.queries?.handOver((calls) => this.#owner.passOn(this, calls), mustEnd);
+  }
+
+  #endQueries(failure: (call: Delivery) => Refusal): void {
+    this.#passQueriesOn(true);
+    for (const query of this.queries?.all ?? []) query.fail(failure(query.call));
   }
 
   #inProgress(): Iterable<Delivery> {
@@ -469,8 +525,12 @@ export class ActorCell implements Work {
 
   #fail(delivery: Delivery, end: CallEnd, error: unknown): void {
     this.#ended(delivery);
+    end.fail(this.#threw(delivery, error));
+  }
+
+  #threw(delivery: Delivery, error: unknown): unknown {
     this.group.watcher?.failed(this.name, delivery.method, error);
-    end.fail(this.#owner.threw(this, delivery, error));
+    return this.#owner.threw(this, delivery, error);
   }
 
   #keptWaiting(): void {
@@ -560,6 +620,9 @@ export class ActorCell implements Work {
     }
     if (this.#stopping?.isHookDue !== true) return;
     if (this.#active > 0 || this.#isHookRunning) return;
+    this.#passQueriesOn();
+    // Wait for the queries that no next instance takes, such as those of a plain actor.
+    if (this.isQueried) return;
     if (this.streams > 0) {
       // Only now, so that their readers get what the last calls have caused.
       this.#owner.streams.interrupt(this);
@@ -596,6 +659,7 @@ export class ActorCell implements Work {
     } finally {
       this.#isHookRunning = false;
       this.#owner.hooks.ended(this);
+      this.queries?.release();
     }
   }
 }

@@ -2,8 +2,8 @@ import { count } from "@rollcall/core/internal";
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { Attempts, Stored } from "../../kernel/index.js";
 import { costOf } from "../io/writer.js";
-import { DraftMap } from "./draft-map.js";
-import { isAttempts } from "./section-forms.js";
+import { copyOf, DraftMap } from "./draft-map.js";
+import { isAttempts, type ListHead } from "./section-forms.js";
 import { BACKGROUND_ALARM, Sections } from "./sections.js";
 import {
   alarmOf,
@@ -22,6 +22,13 @@ export interface StoredValue {
   readonly bytes: number;
   /** Its JSON, until it is written for the first time. */
   json: string | undefined;
+}
+
+/** The values, alarms and lists of one actor at one moment. */
+export interface ContentsView {
+  readonly values: ReadonlyMap<string, StoredValue>;
+  readonly alarms: ReadonlyMap<string, Pick<SetAlarm, "at">>;
+  readonly lists: ReadonlyMap<string, ListHead>;
 }
 
 export function storedValue(name: string, stored: Stored): StoredValue {
@@ -205,6 +212,12 @@ export class Contents {
     const alarms = (this.#changedAlarms?.size ?? 0) + (this.#alarms.before?.size ?? 0);
     const hasState = this.#areValuesChanged || this.#values.before !== undefined || this.sections?.hasDraft;
     return costOf(hasState ? this.bytes + (this.sections?.bytes ?? 0) : 0, alarms);
+  }
+
+  /** @internal Copies only the maps, because their entries are replaced and never changed. */
+  sealedView(): ContentsView {
+    const lists = copyOf(this.sections?.lists.sealed);
+    return { values: copyOf(this.#values.sealed), alarms: copyOf(this.#alarms.sealed), lists };
   }
 
   /** The sealed contents in the form of a record. */

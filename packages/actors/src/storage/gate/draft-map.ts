@@ -57,6 +57,10 @@ export class DraftMap<Value> {
   }
 }
 
+export function copyOf<Value>(map: ReadonlyMap<string, Value> = NONE): ReadonlyMap<string, Value> {
+  return map.size === 0 ? NONE : new Map(map);
+}
+
 function putInto<Value>(map: Map<string, Value>, name: string, value: Value | undefined): void {
   if (value === undefined) map.delete(name);
   else map.set(name, value);

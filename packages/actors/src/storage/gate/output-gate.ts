@@ -17,6 +17,7 @@ import type { StoreQueue } from "../io/store-queue.js";
 import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
+import type { ConfirmedContents } from "./confirmed-contents.js";
 import type { Contents } from "./contents.js";
 import type { Commits, OpenRecord } from "./open-record.js";
 import type { Sections } from "./sections.js";
@@ -178,6 +179,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly id: RecordId;
   readonly shard: number;
   readonly contents: Contents;
+  /** @internal What queries read. Only declared, so that actors without queries have no such field. */
+  declare protected queried: ConfirmedContents | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
@@ -325,6 +328,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (this.#commits.problem !== undefined) this.#rememberRecord();
     change(this.contents.useSections());
     this.contents.amended(isDue);
+    if (this.#due === "nothing" && this.#inFlight === undefined) this.queried?.settled();
     if (isDue) this.#commitSoon("write");
   }
 
@@ -465,6 +469,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const outputs = this.#next.splice(0);
     if (due === "nothing") return void this.#release(outputs);
     const { alarms, state } = this.contents.takeChanges();
+    this.queried?.writing();
     const { id, shard } = this;
     const knowsState = state === undefined ? this.contents.rememberValues() : undefined;
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state, knowsState };
@@ -488,6 +493,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const written = this.#inFlight;
     if (written === undefined) return;
     this.#version = version + 1;
+    this.queried?.written();
+    if (this.#due === "nothing") this.queried?.settled();
     if (written.state !== undefined) this.#isStoredEmpty = written.state === null;
     if (written.hasAlarms) this.alarmsChanged();
     this.#inFlight = undefined;
@@ -551,6 +558,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #sealContents(): void {
     const hasSections = this.contents.sections?.hasDraft;
     this.#author?.sealed();
+    this.queried?.keep();
     this.contents.seal();
     this.#endDraft();
     if (hasSections) this.sectionsChanged();

@@ -38,15 +38,15 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
   }
 
   list<Entry>(name: string): StoredList<Entry> {
-    return new ListHandle(name, this.#access(), this.#rules.sectionRules);
+    return new ListHandle(name, this.access(), this.#rules.sectionRules);
   }
 
   lists(): string[] {
-    return this.#access().read()?.listNames.sort() ?? [];
+    return this.access().read()?.listNames.sort() ?? [];
   }
 
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref> {
-    return senderOf(receiver, this.#access(), this.#rules.sectionRules) as Sender<Ref>;
+    return senderOf(receiver, this.access(), this.#rules.sectionRules) as Sender<Ref>;
   }
 
   startTask(name: string): void {
@@ -78,7 +78,7 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
     return super.as() as TypedStorage<Values> & ListsAndSends;
   }
 
-  #access(): SectionAccess {
+  protected access(): SectionAccess {
     const [actor, gate, { queue, sectionRules }] = [this.#actor, this.#gate, this.#rules];
     const { contents } = gate;
     if (queue === undefined) throw needsStore(actor);

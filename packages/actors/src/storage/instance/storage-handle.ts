@@ -48,6 +48,11 @@ export class StorageHandle implements ActorStorage {
 
   get<Value>(name: string): Value | undefined {
     const stored = this.#last !== undefined && name === this.#lastName ? this.#last : this.#find(name);
+    return this.decode(name, stored);
+  }
+
+  /** @internal */
+  protected decode<Value>(name: string, stored: Stored | undefined): Value | undefined {
     if (stored === undefined) return void checkName(name);
     try {
       return fromStored(this.#rules.wire, stored) as Value;

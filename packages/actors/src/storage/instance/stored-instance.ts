@@ -15,6 +15,7 @@ import {
 import { AlarmAttempts, type AttemptRules } from "../alarms/alarm-attempts.js";
 import type { Waking } from "../alarms/alarm-timers.js";
 import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
+import { ConfirmedContents } from "../gate/confirmed-contents.js";
 import { Contents } from "../gate/contents.js";
 import type { OpenRecord } from "../gate/open-record.js";
 import { OutputGate, Turn } from "../gate/output-gate.js";
@@ -23,6 +24,7 @@ import { ListFeed } from "../lists/list-feed.js";
 import { DurableHandle } from "./durable-handle.js";
 import { Footprint, overheadOf } from "./footprint.js";
 import { type Migration, migrate } from "./migrations.js";
+import { QueriedHandle } from "./queried-handle.js";
 import { type SectionRules, SectionTasks } from "./section-tasks.js";
 import type { StorageHandle, StorageRules } from "./storage-handle.js";
 
@@ -67,7 +69,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.cell = cell;
     this.#type = type;
     this.alarms = new InstanceAlarms(this, type.clock);
-    this.handle = new DurableHandle(this, this.alarms, type, cell.name, typeof actor.onAlarm === "function");
+    if (cell.group.table.queries !== undefined) this.queried = new ConfirmedContents(this.contents);
+    const parts = [this, this.alarms, type, cell.name, typeof actor.onAlarm === "function"] as const;
+    this.handle = this.queried ? new QueriedHandle(cell, this.queried, ...parts) : new DurableHandle(...parts);
   }
 
   get name(): string {
@@ -168,6 +172,15 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return true;
   }
 
+  /** @internal */
+  permitsQuery(query: Pick<CallEnd, "fail">): boolean {
+    if (this.failure !== undefined) return false;
+    const state = this.permit.state();
+    if (state === "waiting") this.permit.wait(this);
+    if (state === "lost") this.#refuseUnowned(query);
+    return state === "valid";
+  }
+
   override termChanged(): void {
     super.termChanged();
     this.cell.release();
@@ -234,7 +247,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.timeoutMs = Math.max(this.cell.call?.timeoutMs ?? 0, this.waiting > 0 ? (this.timeoutMs ?? 0) : 0);
   }
 
-  #refuseUnowned(end: CallEnd): null {
+  #refuseUnowned(end: Pick<CallEnd, "fail">): null {
     const { name, permit } = this;
     const why = "its node cannot renew its tenure, and not all members confirm that the store is unavailable for them";
     end.fail(

@@ -25,6 +25,8 @@ const MAX_NAME = 256;
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
+  /** The confirmed lists, if a query is running. @param isLatest whether to include the commits since its first read */
+  queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
   /** Changes the draft. @param isGrowing whether the record can need the later format for that */
   write(change: (sections: Sections) => void, isGrowing: boolean): void;
 }
@@ -151,12 +153,12 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     }, false);
   }
 
-  #head(): ListHead {
-    return this.#access.read()?.lists.now.get(this.#name) ?? NO_LIST;
+  #head(isLatest = false): ListHead {
+    return (this.#access.queriedLists?.(isLatest) ?? this.#access.read()?.lists.now)?.get(this.#name) ?? NO_LIST;
   }
 
   #read(span: Span): AsyncGenerator<Page> {
-    return readList(this.#rules.pages, this.#head(), span, () => this.#head());
+    return readList(this.#rules.pages, this.#head(), span, () => this.#head(true));
   }
 
   async *#each(pages: AsyncIterable<Page>, isReverse: boolean): AsyncGenerator<[number, Entry]> {
