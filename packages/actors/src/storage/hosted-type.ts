@@ -34,7 +34,7 @@ export interface HostedShard extends AlarmedShard {
 
 export interface HostedActor {
   readonly stored: StoredInstance | undefined;
-  readonly cell: { readonly waiting: number };
+  readonly cell: { readonly waiting: number; readonly isQueried?: boolean };
   readonly isIdle: boolean;
   passivate(): void;
   halt(): void;

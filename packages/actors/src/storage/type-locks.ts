@@ -32,7 +32,9 @@ export class TypeLocks implements LockOwner {
   demand(shard: number): "call" | "start" | "alarm" {
     if (this.#group.type.single !== undefined) return "start";
     const activations = [...(this.#group.slots[shard]?.residents ?? [])];
-    return activations.some(([name, { cell }]) => cell.waiting > Number(this.#isWaking(name))) ? "call" : "alarm";
+    return activations.some(([name, { cell }]) => cell.isQueried || cell.waiting > Number(this.#isWaking(name)))
+      ? "call"
+      : "alarm";
   }
 
   openSlots(): number[] {

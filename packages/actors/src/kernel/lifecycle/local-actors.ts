@@ -148,7 +148,7 @@ export class LocalActors implements CalledActors, CellOwner {
   deliver(name: string, call: Delivery, from: UniqueNode): boolean {
     if (call.isGivenUp === true) return true;
     const cell = this.#cells.get(name);
-    if (cell?.isStopping === false) return cell.deliver(call);
+    if (cell?.isStopping === false || cell?.takesQuery(call)) return cell.deliver(call);
     const take = this.#runtime.virtual(name)?.deliver;
     if (take !== undefined) {
       take(name, call, from);
