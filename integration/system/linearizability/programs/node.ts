@@ -87,10 +87,12 @@ async function perform(call: Invocation): Promise<Result> {
   const { id, key } = call;
   const type = typeOf(key);
   const register = () => (type === "singleton" ? singleton : registers.get(key));
+  // Every second read is a query. The history does not tell them apart, because both have to be linearizable.
+  const read = /[02468]$/.test(id) ? "query" : "read";
   switch (call.method) {
     case "read":
-      if (type === "wallet") return { values: await wallets.get(key).read() };
-      return type === "list" ? { values: await lists.get(key).read() } : { value: await register().read(key) };
+      if (type === "wallet") return { values: await wallets.get(key)[read]() };
+      return type === "list" ? { values: await lists.get(key)[read]() } : { value: await register()[read](key) };
     case "write":
       await register().write(key, id);
       return {};

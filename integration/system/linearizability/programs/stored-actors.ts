@@ -2,7 +2,13 @@ import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
 import { INSUFFICIENT_FUNDS } from "../support/protocol.ts";
 
 /** Registers by name. An entity has one, and the singleton has one for each round. */
-export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete") {
+export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete", {
+  queries: ["query"],
+}) {
+  query(name: string): string {
+    return this.read(name);
+  }
+
   read(name: string): string {
     return this.context.storage.get<string>(name) ?? "";
   }
@@ -23,7 +29,11 @@ export class Registers extends DistributedActor.with("read", "write", "compareAn
   }
 }
 
-export class List extends DistributedActor.with("read", "append") {
+export class List extends DistributedActor.with("read", "append", { queries: ["query"] }) {
+  query(): string[] {
+    return this.read();
+  }
+
   read(): string[] {
     return this.context.storage.get<string[]>("entries") ?? [];
   }

@@ -8,7 +8,11 @@ const PADDING = "x".repeat(4_500);
  * Pays another wallet with `storage.send`, and books each payment in a `storage.list`. The balance begins at 0 and can be
  * negative. The values have the ids of all payments, credits and refunds, so that the audit can compare them.
  */
-export class Wallet extends DistributedActor.with("read", "pay", "credit") {
+export class Wallet extends DistributedActor.with("read", "pay", "credit", { queries: ["query"] }) {
+  query(): Promise<string[]> {
+    return this.read();
+  }
+
   async read(): Promise<string[]> {
     return (await this.context.storage.list<LedgerEntry>("ledger").slice()).map(({ id }) => id);
   }
