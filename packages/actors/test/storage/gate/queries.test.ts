@@ -215,7 +215,7 @@ it("a query in progress survives a planned move", async () => {
 it.each([false, true])(
   "a replaced owner neither begins a query nor lets a response leave (backend: %s)",
   async (backend) => {
-    await using world = new SimulatedCluster({ backend });
+    await using world = new SimulatedCluster({ backend, discovery: !backend });
     const { clock } = world;
     const host = (system: ClusterSystem) => {
       const store = backend || world.storeOf(system);
