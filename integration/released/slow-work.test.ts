@@ -1,5 +1,8 @@
+import type * as Actors from "@rollcall/cluster/actors";
+import type * as Entities from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { SIXTH_RELEASE } from "./releases.ts";
+import { load } from "./support/mixed-world.ts";
 import { findRelease, TODAY } from "./support/released-packages.ts";
 import { WalletWorld } from "./support/wallet-world.ts";
 import type { WalletNode } from "./support/wallets.ts";
@@ -39,4 +42,29 @@ it(`a reader of ${SIXTH_RELEASE} follows a list as an ordinary stream, and is to
   expect(first.value).toEqual([0, "one"]);
   const [next] = await world.clock.settle(Promise.allSettled([notes.next(), system.shutdown()]));
   expect(next).toMatchObject({ reason: { code: "ACTOR_STOPPED" } });
+});
+
+it(`a method can be a query on one node while a node of ${SIXTH_RELEASE} calls and hosts it`, async () => {
+  await using world = await WalletWorld.create();
+  const hosts = await Array.fromAsync([release, TODAY], async (packages) => {
+    const { system } = await world.add(packages);
+    const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
+    class Counter extends DistributedActor.with("add", packages === TODAY ? { queries: ["read"] } : "read") {
+      add(): Actors.ActorRef<Counter> {
+        this.context.storage.set("count", this.read() + 1);
+        return this.context.ref<Counter>();
+      }
+      read(): number {
+        return this.context.storage.get<number>("count") ?? 0;
+      }
+    }
+    return load<typeof Entities>(packages, "@rollcall/entities")
+      .entities(system)
+      .host("counter", { actor: Counter, store: true });
+  });
+  await world.clock.advance(5_000);
+  for (const [at, counters] of hosts.entries()) {
+    const counts = [..."abcdefghij"].map(async (key) => await (await counters.get(key).add()).read());
+    expect(new Set(await world.clock.settle(Promise.all(counts)))).toEqual(new Set([at + 1]));
+  }
 });

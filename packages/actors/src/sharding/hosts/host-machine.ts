@@ -41,6 +41,7 @@ export class HostMachine {
   isLeaving = false;
   /** How long an unproven node waits for the last proven host to be replaced, in milliseconds. */
   patienceMs = 0;
+  #drain: "withdrawn" | "returned" | undefined;
   #illness: Illness | undefined;
   /** Whether new processes reach the store and this one does not, as after a change of the password. */
   #isReplaced = false;
@@ -57,7 +58,7 @@ export class HostMachine {
   #aloneSince = -Infinity;
 
   get state(): HostState {
-    if (this.isLeaving) return { kind: "leaving" };
+    if (this.isLeaving || this.#drain === "withdrawn") return { kind: "leaving" };
     if (this.hasMismatch || this.#isReplaced) return { kind: "unfit" };
     const reason = this.#illness ?? (this.#isUnready ? "checks" : this.fault);
     if (reason !== undefined) return { kind: "resting", reason };
@@ -67,6 +68,15 @@ export class HostMachine {
   /** Whether the node cannot use its store, and other hosts have its keys. */
   get isCordoned(): boolean {
     return this.hasMismatch || this.#illness !== undefined;
+  }
+
+  /**
+   * Withdraws the offer of a node that will leave soon. If all hosts have done so, they return and stay, because their
+   * last tasks may call other keys.
+   */
+  drain(hasSuccessor: boolean): void {
+    if (this.#drain !== (hasSuccessor ? undefined : "withdrawn")) return;
+    this.#drain = hasSuccessor ? "withdrawn" : "returned";
   }
 
   /** Begins, continues or ends a rest. */

@@ -30,7 +30,6 @@ export class Host implements StorageHost {
   #endOffer: (() => void) | undefined;
   #reason: RestReason | undefined;
   #endRest: (() => void) | undefined;
-  #drain: "withdrawn" | "returned" | undefined;
   #wasCordoned = false;
   #hasTimer = false;
   #reviews = 0;
@@ -85,13 +84,9 @@ export class Host implements StorageHost {
     return this.#machine.checks === "passed" && this.#services.advertised(UNPROVEN_KEY).has(nodeId);
   }
 
-  /**
-   * Withdraws the offer of a node that will leave soon. If all hosts have done so, they return and stay, because their
-   * last tasks may call other keys.
-   */
+  /** See {@link HostMachine.drain}. */
   drain(hasSuccessor: boolean): void {
-    if (this.#drain !== (hasSuccessor ? undefined : "withdrawn")) return;
-    this.#drain = hasSuccessor ? "withdrawn" : "returned";
+    this.#machine.drain(hasSuccessor);
     this.#review();
   }
 
@@ -148,7 +143,6 @@ export class Host implements StorageHost {
   }
 
   #offersFrom(now: number): number {
-    if (this.#drain === "withdrawn") return Infinity;
     const { member, self } = this.#services.node;
     const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
     const from = this.#machine.offersFrom(this.#hasProvenHost(), mayOwn, now);
