@@ -60,7 +60,10 @@ it(`a method can be a query on one node while a node of ${SIXTH_RELEASE} calls a
     }
     return load<typeof Entities>(packages, "@rollcall/entities")
       .entities(system)
-      .host("counter", { actor: Counter, store: true });
+      .host("counter", {
+        actor: Counter,
+        store: world.simulated.store.connect(world.clockOf(system), system.cluster.self.host),
+      });
   });
   await world.clock.advance(5_000);
   for (const [at, counters] of hosts.entries()) {

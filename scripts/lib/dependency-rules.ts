@@ -51,6 +51,7 @@ export const DEPENDENCY_RULES: Readonly<Record<string, DependencyRule>> = {
       "kernel/calls/local-calls.ts",
       "kernel/calls/once.ts",
       "kernel/interception/",
+      "kernel/lifecycle/stream-progress.ts",
       "storage/alarms/instance-alarms.ts",
       "kernel/values/",
     ],

@@ -37,10 +37,11 @@ export abstract class DistributedActor<Methods extends string = never> {
    *
    *     class Show extends DistributedActor.with("hold", { queries: ["status"] }) { … }
    */
-  static with<Names extends string, Base = unknown>(
+  static with<Names extends string, Base = unknown, Cast = unknown>(
     this: Base,
     ...names: (Names | { readonly queries: readonly Names[] })[]
-  ): WithMethods<Base, Names> {
+  ): WithMethods<Base, Names> & Cast {
+    // `Cast` is inferred from a cast of the result. Without it, casts to a constructor that lacks `with` would not compile.
     // biome-ignore lint/complexity/noThisInStatic: it is the subclass, or no class if the function was passed on
     const receiver = Object(this);
     const base: typeof DistributedActor = receiver.prototype instanceof DistributedActor ? receiver : DistributedActor;
@@ -51,7 +52,7 @@ export abstract class DistributedActor<Methods extends string = never> {
       static readonly [NAMES] = Object.freeze([...inherited(NAMES), ...methods]);
       static readonly [QUERIES] = Object.freeze([...inherited(QUERIES), ...queries]);
     }
-    return NamedActor as unknown as WithMethods<Base, Names>;
+    return NamedActor as unknown as WithMethods<Base, Names> & Cast;
   }
 
   /**

@@ -1,4 +1,5 @@
 import { getEventListeners } from "node:events";
+import { Readable } from "node:stream";
 import { DistributedActor, startTask, type TaskRun, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
@@ -60,7 +61,7 @@ it.each([
   const controller = new AbortController();
   world.clock.schedule(500, () => controller.abort());
   const room = withOptions(rooms.get("bad"), { signal: controller.signal });
-  await world.outcome<unknown>(method === "stream" ? Array.fromAsync(room.stream()) : room[method]());
+  await world.outcome<unknown>(method === "stream" ? Readable.from(room.stream()).toArray() : room[method]());
   await world.clock.advance(3_000);
   expect(world.logged.filter((line) => line.message === message)).toMatchObject([{ callback, key: "bad" }]);
   expect(await world.outcome(rooms.get("bad").ping())).toBe("pong");

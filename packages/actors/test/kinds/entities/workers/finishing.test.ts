@@ -118,7 +118,7 @@ describe("a worker that returns FINISHED", () => {
     const imports = workers(first).host("import", spec);
     workers(second).host("import", spec);
     await world.clock.advance(5_000);
-    const keys = numbered(20).filter((key) => imports.ownerOf(key)?.id === imports.ownerOf("0")?.id);
+    const keys = numbered(20).filter((key) => imports.ownerOf(key) === imports.ownerOf("0"));
     await world.clock.settle(Promise.all(keys.map((key) => imports.get(key).progress().next())));
     await world.clock.settle(Promise.all(keys.map((key) => imports.add(key))));
     await world.clock.advance(1_000);
