@@ -160,6 +160,11 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.isLeaving || this.#drainsTasks;
   }
 
+  /** @internal How long this node will wait for its tasks, as far as it knows. */
+  get staysForMs(): number {
+    return this.isLeaving ? 0 : this.services.shared.taskDrain.leftMs;
+  }
+
   /** @internal */
   get hasFiniteWork(): boolean {
     return [...this.table.distinct].some(({ move }) => move.working !== undefined);

@@ -11,6 +11,8 @@ export interface HostedGroup {
   /** @internal */
   readonly holdsTasks: boolean;
   /** @internal */
+  readonly staysForMs: number;
+  /** @internal */
   later(delayMs: number, act: () => void): void;
   readonly slots: readonly HostedShard[];
   /** @internal */
@@ -38,6 +40,4 @@ export interface HostedActor {
   readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
-  /** @internal */
-  abandon(): void;
 }

@@ -41,6 +41,10 @@ export class TaskDrain {
     return this.#wait !== undefined;
   }
 
+  get leftMs(): number {
+    return (this.#wait?.until ?? Infinity) - this.#services.node.clock.now();
+  }
+
   /** From now on, new tasks begin on other nodes. */
   begin(): void {
     if (this.#timer === undefined) {

@@ -1,5 +1,5 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
-import { inScope, type TaskRun } from "../../kernel/index.js";
+import { inScope, type OutputScope, outputScope, type TaskRun } from "../../kernel/index.js";
 import { type SetAlarm, taskOfAlarm } from "../gate/stored-state.js";
 import type { NamedAlarm } from "./alarm-attempts.js";
 import type { AlarmedInstance } from "./alarmed-type.js";
@@ -28,6 +28,8 @@ export class RunningTask {
   readonly #context: RunningTaskContext;
   readonly #begun: NamedAlarm;
   readonly #controller = new AbortController();
+  readonly #running = Promise.withResolvers<unknown>();
+  #scope: OutputScope | undefined;
 
   /** @param begun its attempt is durable */
   constructor(context: RunningTaskContext, actor: TaskHook, begun: NamedAlarm) {
@@ -36,10 +38,9 @@ export class RunningTask {
     this.#begun = begun;
     contents.runningTasks ??= new Map();
     contents.runningTasks.set(begun[0], this);
-    const running = new Promise((resolve) =>
-      detached(() => context.instance.runTimer(() => resolve(this.#run(actor)))),
-    );
-    this.over = running.then(
+    const { promise, reject, resolve } = this.#running;
+    detached(() => context.instance.runTimer(() => this.#run(actor).then(resolve, reject)));
+    this.over = promise.then(
       () => this.#end(undefined),
       (error: unknown) => this.#end({ error }),
     );
@@ -53,7 +54,15 @@ export class RunningTask {
     detached(() => instance.runTimer(() => this.#controller.abort()));
   }
 
+  /** Counts an aborted run as ended. Its code may go on, but can no longer write. */
+  giveUp(): void {
+    const { contents } = this.#context.instance;
+    contents.givenUpTasks = (contents.givenUpTasks ?? new WeakSet()).add(this.#scope as OutputScope);
+    this.#running.resolve(undefined);
+  }
+
   async #run(actor: TaskHook): Promise<void> {
+    this.#scope = outputScope();
     const [name, { failures: attempt }] = this.#begun;
     const { cell, contents } = this.#context.instance;
     if (cell.isStopping || contents.holdsTasks) this.abort();

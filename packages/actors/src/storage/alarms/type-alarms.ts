@@ -47,7 +47,7 @@ export interface TypeAlarmsContext {
   readonly hungTasks: HungTasks;
   /** @internal See `TypeTasks`. */
   readonly tasks: {
-    readonly areHeld: boolean;
+    holds(actor: string): boolean;
     run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void;
   };
   /** The name of the actor for a key of the store. */
@@ -380,7 +380,7 @@ export class TypeAlarms {
         const running = instance;
         running.wakeSectionTasks();
         this.#slow.began(name);
-        if (tasks.areHeld) running.contents.holdsTasks = true;
+        if (tasks.holds(name)) running.contents.holdsTasks = true;
         const runTask = (begun: NamedAlarm) =>
           tasks.run(running, actor, begun, (isDone) => this.#taskEnded(running, isDone));
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts, runTask));

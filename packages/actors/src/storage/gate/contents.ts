@@ -53,6 +53,8 @@ export class Contents {
   run: Attempts | undefined;
   /** @internal The tasks that run, by the names of their alarms. Those alarms do not fire meanwhile. */
   declare runningTasks: Map<string, { readonly over: Promise<void>; abort(): void }> | undefined;
+  /** @internal The scopes of the tasks that have ignored their signals. */
+  declare givenUpTasks: WeakSet<object> | undefined;
   /** @internal Set if further tasks have to wait for the next owner. */
   declare holdsTasks: boolean | undefined;
   readonly #ownMigrations: number;

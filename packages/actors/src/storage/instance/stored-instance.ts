@@ -8,6 +8,7 @@ import {
   type HungTasks,
   needsStore,
   type Once,
+  outputScope,
   Refusal,
   snapshot,
   titleOf,
@@ -158,6 +159,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
   arrives(): void {}
 
   override write(change: () => void): void {
+    if (this.contents.givenUpTasks?.has(outputScope() ?? this))
+      throw new Refusal(
+        "NOT_CONFIRMED",
+        `A task of ${titleOf(this.name)} has ignored its signal, and can no longer write.`,
+      );
     const { bytes } = this.contents;
     this.#noteTimeout();
     super.write(change);

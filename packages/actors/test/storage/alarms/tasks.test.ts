@@ -55,7 +55,10 @@ class Session extends DistributedActor.with("ask", "askAndThrow", "stop", "stopA
     const { failsBefore = 0, ignoresSignal, runs, steps } = this.#script;
     runs.push(attempt);
     if (attempt < failsBefore) throw new Error("the model is down");
-    if (ignoresSignal) await new Promise(() => {});
+    if (ignoresSignal) {
+      await sleep(this.context.clock, 8_000);
+      this.context.storage.set("steps", this.status().steps + 1);
+    }
     while (this.status().steps < steps) {
       await sleep(this.context.clock, 1_000, signal);
       if (signal.aborted) return;
@@ -141,8 +144,25 @@ it("a task that ignores its signal is given up, so that the next run can begin",
   const { after, runs, session } = world;
   await after(0, () => session.ask());
   await after(1_000, () => Promise.all([session.stop(), session.ask()]));
-  expect([await after(50_000, () => session.status()), runs]).toMatchObject([{ isBusy: true }, [1]]);
-  await world.clock.advance(20_000);
+  expect([await after(3_000, () => session.status()), runs]).toMatchObject([{ isBusy: true }, [1, 1]]);
+  expect(await after(20_000, () => session.status())).toMatchObject({ steps: 1, isBusy: false });
+});
+
+it("a key can be erased while its task ignores its signal", async () => {
+  await using world = await setUp({ steps: 1, ignoresSignal: true });
+  const { after, runs, session, sessions } = world;
+  await after(0, () => session.ask());
+  await after(1_000, () => Promise.all([sessions.erase("ada"), session.status()]));
+  expect([await after(20_000, () => session.status()), runs]).toMatchObject([{ steps: 0, isBusy: false }, [1]]);
+});
+
+it("a second task of a busy key begins at once on a node that shuts down", async () => {
+  await using world = await setUp({ steps: 90 });
+  const { after, runs, session } = world;
+  await after(0, () => session.ask());
+  await after(1_000, async () => void world.systems[0]?.shutdown());
+  await after(500, () => session.ask("second"));
+  await world.clock.advance(500);
   expect(runs).toEqual([1, 1]);
 });
 
