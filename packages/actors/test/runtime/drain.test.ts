@@ -3,7 +3,7 @@ import { Drain, type DrainContext } from "../../src/runtime/drain.js";
 
 it("a slow node that leaves does not read all of its entities for each one that stops", () => {
   const size = 2_000;
-  const all = Array.from({ length: size }, () => ({ isIdle: false }));
+  const all = Array.from({ length: size }, () => ({ hasWork: true, concurrentCalls: [] }));
   let now = 0;
   let reads = 0;
   const moves = () => {
