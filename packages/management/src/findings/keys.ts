@@ -94,7 +94,7 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
         ...common,
         code: "ALARM_FAILING",
         what: keys > 1 ? `Alarms of ${type} fail.` : `An alarm of ${title} fails.`,
-        todo: "Correct onAlarm or the stored state; it is tried again. To try now or to end it, add --fire-alarm NAME or --delete-alarm NAME to this command.",
+        todo: "Correct onAlarm, onTask or the stored state; it is tried again. To try now or to end it, add --fire-alarm NAME or --delete-alarm NAME to this command.",
       };
   }
 }

@@ -142,7 +142,7 @@ function givenUp({ givenUp = 0, type }: AlarmsSummary): Finding[] {
       code: "ALARMS_GIVEN_UP",
       severity: "notice",
       what: `Alarms of ${excerpt(type)} have reached maxAlarmAttempts, and were deleted.`,
-      todo: "The logs name their keys. Correct onAlarm, and set them again if they are still needed.",
+      todo: "The logs name their keys. Correct onAlarm or onTask, and set them again if they are still needed.",
       more: `${count(givenUp, "alarm")} since the nodes started.`,
     },
   ];
@@ -214,7 +214,7 @@ function interrupted({ interrupted = [], type }: AlarmsSummary): Finding[] {
       code: "ALARM_INTERRUPTED",
       severity: "warning",
       what: `An alarm of ${keyTitle(type, key)} may be what ends its nodes.`,
-      todo: "Correct onAlarm, or add --delete-alarm NAME to this command. Until then it fires again, ever later.",
+      todo: "Correct onAlarm or onTask, or add --delete-alarm NAME to this command. Until then it fires again, ever later.",
       more: `Its process has ended during ${interruptions} or more attempts in a row, or they hung and were given up.`,
       ...about(type, key),
     }));

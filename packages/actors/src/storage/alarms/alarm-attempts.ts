@@ -18,6 +18,8 @@ export interface UntriedAttempt {
   readonly name: string;
   readonly at: number;
   readonly before: Count;
+  /** Another attempt of the same actor, whose tasks can run side by side. */
+  readonly earlier?: UntriedAttempt | undefined;
 }
 
 /** What the alarms of one type share. */
@@ -121,9 +123,14 @@ export class AlarmAttempts {
    * attempt back, and does not count it as a crash.
    */
   unconfirmed(): void {
+    if (this.begun !== undefined && this.#before !== undefined) this.excuse(this.begun, this.#before);
+  }
+
+  /** @internal Lets the next instance on this node take an attempt back, which this instance can no longer store. */
+  excuse([name, { at }]: NamedAlarm, before: Count): void {
     const { untried } = this.#rules;
-    if (this.begun === undefined || this.#before === undefined || untried === undefined) return;
-    untried.set(this.#actor, { name: this.begun[0], at: this.begun[1].at, before: this.#before });
+    if (untried === undefined) return;
+    untried.set(this.#actor, { name, at, before, earlier: untried.get(this.#actor) });
     if (untried.size > REMEMBERED) untried.delete(untried.keys().next().value as string);
   }
 
@@ -146,13 +153,14 @@ export class AlarmAttempts {
   }
 
   #takeBackUntried(): void {
-    const attempt = this.#rules.untried?.get(this.#actor);
-    if (attempt === undefined) return;
+    const latest = this.#rules.untried?.get(this.#actor);
     this.#rules.untried?.delete(this.#actor);
-    const { at, before, name } = attempt;
-    const alarm = this.#gate.contents.alarms.get(name);
-    const isCounted = alarm?.at === at && alarm.failures === before.failures + 1 && (alarm.interruptions ?? 0) > 0;
-    if (isCounted) this.#store(name, Object.assign(alarm, before));
+    for (let attempt = latest; attempt !== undefined; attempt = attempt.earlier) {
+      const { at, before, name } = attempt;
+      const alarm = this.#gate.contents.alarms.get(name);
+      const isCounted = alarm?.at === at && alarm.failures === before.failures + 1 && (alarm.interruptions ?? 0) > 0;
+      if (isCounted) this.#store(name, Object.assign(alarm, before));
+    }
   }
 
   #giveUp(tried: NamedAlarm): void {

@@ -78,11 +78,13 @@ export class RunningTask {
     instance.contents.runningTasks?.delete(name);
     // The task may have left something running that listens to the signal.
     this.abort();
-    if (instance.failure !== undefined) return;
-    if (wasAborted) {
-      const nextAt = Math.ceil(wallTime(clock));
-      this.#store(Object.assign(alarm, { failures: alarm.failures - 1, interruptions: 0, nextAt }));
-    } else if (thrown === undefined) this.#store(undefined);
+    const takenBack = { failures: alarm.failures - 1, interruptions: 0, nextAt: Math.floor(wallTime(clock)) };
+    if (instance.failure !== undefined) {
+      instance.attempts.excuse(this.#begun, takenBack);
+      return;
+    }
+    if (wasAborted) this.#store(Object.assign(alarm, takenBack));
+    else if (thrown === undefined) this.#store(undefined);
     else {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);

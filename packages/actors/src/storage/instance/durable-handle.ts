@@ -53,8 +53,9 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
     const { clock, queue, sectionRules } = this.#rules;
     const [alarm, { alarms, runningTasks }] = [checkedAlarmOf(name), this.#gate.contents];
     if (queue === undefined) throw needsStore(this.#actor);
-    // A task that waits keeps its attempts and its pause. Otherwise a start hook or a busy caller would reset them.
-    if (alarms.has(alarm) && !runningTasks?.has(alarm)) return;
+    // Each attempt can run the start hooks, so they must not reset its count. No caller may end the pause after a crash.
+    const waiting = runningTasks?.has(alarm) ? undefined : alarms.get(alarm);
+    if (waiting !== undefined && (this.#alarms.isStarting || Boolean(waiting.interruptions))) return;
     sectionRules.requireTasks(this.#actor);
     if (alarms.size >= MAX_ALARMS && !alarms.has(alarm))
       throw sectionRules.tooLarge(this.#actor, `has ${MAX_ALARMS} alarms and tasks, and can have no more`);

@@ -186,3 +186,24 @@ it.each(["", "x".repeat(201), "\0", 7])("the invalid name %# of a task is refuse
   await using world = await setUp({ steps: 1 });
   await expect(world.after(0, () => world.session.ask(name as string))).rejects.toThrow("The name of a task");
 });
+
+it("outages of the store do not count as crashes of a task", async () => {
+  await using world = await setUp({ steps: 1_000 });
+  await world.after(0, () => world.session.ask());
+  for (let outage = 0; outage < 5; outage++) {
+    await world.clock.advance(20_000);
+    world.store.fail();
+    await world.clock.advance(10_000);
+    world.store.recover();
+  }
+  await world.clock.advance(5_000);
+  expect(world.runs).toEqual([1, 1, 1, 1, 1, 1]);
+});
+
+it("a new start does not wait for the pause of a task that has thrown", async () => {
+  await using world = await setUp({ steps: 1, failsBefore: 100 });
+  await world.after(0, () => world.session.ask());
+  await world.after(40_000, () => world.session.ask());
+  await world.clock.advance(100);
+  expect(world.runs.slice(-2)).toEqual([6, 1]);
+});
