@@ -1,9 +1,14 @@
 import type { Random, ServiceInstance } from "@rollcall/core";
 import type { CandidatePolicy } from "./collaborators.js";
 
+const RANDOM = new WeakSet<CandidatePolicy>();
+
+/** Whether a policy can choose many attempts ahead. Any other policy is asked whenever an attempt can start. */
+export const isRandomOrder = (policy: CandidatePolicy): boolean => RANDOM.has(policy);
+
 /** Chooses random candidates, so that nodes with the same listing do not all dial the same peers. The default. */
 export function randomOrder(random: Random): CandidatePolicy {
-  return {
+  const policy: CandidatePolicy = {
     choose(candidates, room) {
       // A partial Fisher–Yates shuffle, because there can be thousands of candidates and room for three.
       const pool = [...candidates];
@@ -17,6 +22,8 @@ export function randomOrder(random: Random): CandidatePolicy {
       return pool.slice(0, count);
     },
   };
+  RANDOM.add(policy);
+  return policy;
 }
 
 /**

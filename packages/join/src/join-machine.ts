@@ -1,5 +1,5 @@
 import type { Backoff, Listing, Random, ServiceInstance } from "@rollcall/core";
-import { spreadDelayMs } from "./candidate-policy.js";
+import { isRandomOrder, spreadDelayMs } from "./candidate-policy.js";
 import type { CandidatePolicy, MembershipView } from "./collaborators.js";
 import {
   type AttemptFailure,
@@ -20,6 +20,15 @@ import { ROUTINE_REJECTIONS } from "./rejection-pace.js";
 
 /** Peers and joiners choose the codes. Further ones are counted together. */
 const MAX_COUNTED_CODES = 50;
+/** With more missing endpoints, failed attempts and their retries cause a comparison only after so long for each endpoint. */
+const LONG_LISTING = { endpoints: 256, pauseMs: 0.2 };
+
+/** What a comparison with a long listing leaves to do. */
+interface Backlog {
+  /** The endpoints that were due, in random order. */
+  readonly due: ServiceInstance[];
+  readonly comparesAt: number;
+}
 
 export interface JoinMachineOptions {
   readonly membership: Pick<MembershipView, "memberAt" | "isMember" | "memberCount">;
@@ -36,13 +45,15 @@ export interface JoinMachineOptions {
  * clock.
  *
  * It is level-triggered: after each event it compares all listed and requested endpoints with the membership. Only
- * membership counts as success. A comparison is linear in the number of endpoints.
+ * membership counts as success. A comparison is linear in the number of endpoints, so the failed attempts of a long
+ * listing share one.
  */
 export class JoinMachine {
   readonly #options: JoinMachineOptions;
   readonly #permanentCodes: ReadonlySet<string>;
   readonly #table: EndpointTable;
   readonly #rechecks: Rechecks;
+  #backlog: Backlog | undefined;
   #underWay = 0;
   #members = 1;
   #leftOut = 0;
@@ -78,6 +89,12 @@ export class JoinMachine {
         break;
       case "tick":
         break;
+    }
+    const backlog = this.#backlog;
+    const hasFailed = event.kind === "settled" && (event.result.kind === "failed" || event.result.kind === "rejected");
+    if (hasFailed && backlog !== undefined && now < backlog.comparesAt) {
+      this.#startFrom(backlog, directives);
+      return { directives, wakeAt: backlog.comparesAt };
     }
     return { directives, wakeAt: this.#compare(now, directives) };
   }
@@ -221,7 +238,11 @@ export class JoinMachine {
     const room = () => this.#options.limits.maxConcurrentJoins - this.#underWay;
     requested.sort((a, b) => firstRequest(a) - firstRequest(b));
     for (const record of requested.slice(0, Math.max(0, room()))) this.#start(record, directives);
-    if (room() > 0 && listed.length > 0) {
+    this.#backlog = this.#backlogOf(missing, listed, now);
+    if (this.#backlog !== undefined) {
+      this.#startFrom(this.#backlog, directives);
+      wakeAt = Math.max(wakeAt, this.#backlog.comparesAt);
+    } else if (room() > 0 && listed.length > 0) {
       const asked = room();
       const started = this.#startChosen(listed, asked, directives);
       if (started < Math.min(asked, listed.length)) wakeAt = Math.min(wakeAt, now + this.#options.limits.policyRetryMs);
@@ -276,6 +297,22 @@ export class JoinMachine {
     if (alone) record.spreadUntil = undefined;
     else record.spreadUntil ??= now + spreadDelayMs(this.#members, this.#options.limits.spreadMs, this.#options.random);
     return Math.max(record.retryAt, record.spreadUntil ?? record.retryAt);
+  }
+
+  /** Undefined while the program waits for a join, whose retries must be on time. */
+  #backlogOf(missing: readonly EndpointRecord[], due: readonly EndpointRecord[], now: number): Backlog | undefined {
+    const { policy } = this.#options;
+    if (missing.length <= LONG_LISTING.endpoints || !isRandomOrder(policy)) return undefined;
+    if ([...this.records].some(({ requests }) => requests.size > 0)) return undefined;
+    const instances = due.map(({ instance }) => instance);
+    return { due: [...policy.choose(instances, due.length)], comparesAt: now + missing.length * LONG_LISTING.pauseMs };
+  }
+
+  #startFrom({ due }: Backlog, directives: JoinDirective[]): void {
+    while (due.length > 0 && this.#underWay < this.#options.limits.maxConcurrentJoins) {
+      const record = this.#table.get(endpointKey(due.pop() as ServiceInstance));
+      if (record !== undefined) this.#start(record, directives);
+    }
   }
 
   #startChosen(candidates: readonly EndpointRecord[], room: number, directives: JoinDirective[]): number {

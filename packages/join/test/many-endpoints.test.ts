@@ -49,6 +49,15 @@ describe("many listed endpoints", () => {
     expect(new Set(world.joiner.tried).size).toBe(1000);
   });
 
+  it("an attempt costs a few look-ups in the membership, however long the listing is", async () => {
+    const world = new SchedulerWorld();
+    world.refuseAll();
+    await world.start(...thousand);
+    await world.clock.advance(3_000);
+    expect(world.joiner.tried.length).toBeGreaterThan(2_000);
+    expect(world.membership.lookups / world.joiner.tried.length).toBeLessThan(30);
+  });
+
   it("endpoints beyond maxEndpoints are left out, counted and logged", async () => {
     const world = await new SchedulerWorld({ maxEndpoints: 10 }).start(...thousand);
     expect(world.scheduler.explain()).toMatchObject({ leftOut: 990, endpoints: { length: 10 } });
