@@ -1,6 +1,6 @@
 /** The head of a list as JSON. Each commit writes the entries of the head again, so they stay JSON in memory, too. */
 import type { Stored } from "../../kernel/index.js";
-import type { Entries, ListHead, StoredHead } from "./section-forms.js";
+import type { Entries, ListHead, Replacement, StoredHead } from "./section-forms.js";
 
 export const NO_ENTRIES: Entries = { length: 0, json: "" };
 
@@ -14,6 +14,8 @@ export function withEntry({ json, length }: Entries, entry: string): Entries {
 }
 
 export const parseEntries = ({ json }: Entries): Stored[] => JSON.parse(`[${json}]`);
+
+export const replacementsOf = ({ replaced }: ListHead): Replacement[] => replaced?.log.slice(0, replaced.length) ?? [];
 
 export function readHead(stored: StoredHead): ListHead {
   const { end, firstPage, full, generation, nextPage, paged, replaced, start, swept, tail, tailBytes, ...unknown } =
@@ -29,7 +31,7 @@ export function readHead(stored: StoredHead): ListHead {
     full: full.map(entriesOf),
     tail: entriesOf(tail),
     tailBytes,
-    replaced,
+    replaced: replaced && { log: [...replaced], length: replaced.length },
     unknownFields: JSON.stringify(unknown).slice(1, -1),
   };
 }
@@ -41,6 +43,6 @@ export function formatHead(list: ListHead): string {
   let json = `{"generation":${JSON.stringify(generation)},"start":${start},"paged":${paged},"end":${end}`;
   json += `,"firstPage":${firstPage},"nextPage":${nextPage},"swept":${swept}`;
   json += `,"full":[${pages}],"tail":[${tail.json}],"tailBytes":${tailBytes}`;
-  if (replaced !== undefined) json += `,"replaced":${JSON.stringify(replaced)}`;
+  if (replaced !== undefined) json += `,"replaced":${JSON.stringify(replacementsOf(list))}`;
   return list.unknownFields === "" ? `${json}}` : `${json},${list.unknownFields}}`;
 }

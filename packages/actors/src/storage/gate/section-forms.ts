@@ -21,7 +21,7 @@ export interface ListHead {
   readonly tail: Entries;
   readonly tailBytes: number;
   /** Entries that count in place of those in the pages, until the pages have them. The latest last. */
-  readonly replaced?: readonly Replacement[] | undefined;
+  readonly replaced?: Replacements | undefined;
   /** The fields that a later release has added, as JSON without braces. */
   readonly unknownFields: string;
 }
@@ -34,12 +34,19 @@ export interface Entries {
 }
 
 /** A {@link ListHead} as the state has it. */
-export interface StoredHead extends Omit<ListHead, "full" | "tail" | "unknownFields"> {
+export interface StoredHead extends Omit<ListHead, "full" | "replaced" | "tail" | "unknownFields"> {
+  readonly replaced?: readonly Replacement[] | undefined;
   readonly full: readonly (readonly Stored[])[];
   readonly tail: readonly Stored[];
 }
 
 export type Replacement = readonly [position: number, entry: Stored];
+
+/** The first `length` entries of a log. Successive heads share the log, so that one more replacement copies nothing. */
+export interface Replacements {
+  readonly log: Replacement[];
+  readonly length: number;
+}
 
 /** The pages from `from` and before `to`. */
 export interface PageRange {

@@ -1,5 +1,5 @@
 /** How the head of a list changes. */
-import { entriesOf, NO_ENTRIES, parseEntries, withEntry } from "../gate/list-json.js";
+import { entriesOf, NO_ENTRIES, parseEntries, replacementsOf, withEntry } from "../gate/list-json.js";
 import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js";
 import { type Sized, sized } from "../gate/section-values.js";
 
@@ -58,15 +58,20 @@ export function closed(list: ListHead): ListHead {
 /** Replaces the entry at a position. Only the tail changes in place, because an owner may be writing the full pages. */
 export function replacedAt(list: ListHead, position: number, { stored }: Sized): ListHead {
   const index = position - (list.end - list.tail.length);
-  if (index < 0) return { ...list, replaced: (list.replaced ?? []).concat([[position, stored]]) };
+  if (index < 0) {
+    // Copy the log if another head has continued it, such as that of a call that has thrown.
+    const { replaced } = list;
+    const log = replaced !== undefined && replaced.log.length === replaced.length ? replaced.log : replacementsOf(list);
+    return { ...list, replaced: { log, length: log.push([position, stored]) } };
+  }
   const tail = parseEntries(list.tail).with(index, stored);
   return { ...list, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
 /** Removes replacements from the head, once they are durable in their pages. */
 export function rewritten(list: ListHead, done: ReadonlySet<Replacement>): ListHead {
-  const rest = list.replaced?.filter((each) => !done.has(each));
-  return { ...list, replaced: rest?.length ? rest : undefined };
+  const log = replacementsOf(list).filter((each) => !done.has(each));
+  return { ...list, replaced: log.length > 0 ? { log, length: log.length } : undefined };
 }
 
 /** Drops the entries before a position. Full pages stay as they are, because an owner may be writing them. */

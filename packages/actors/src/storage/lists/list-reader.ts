@@ -1,5 +1,5 @@
 import { isActorError, type Stored } from "../../kernel/index.js";
-import { parseEntries } from "../gate/list-json.js";
+import { parseEntries, replacementsOf } from "../gate/list-json.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { type Page, type Pages, withReplaced } from "./pages.js";
 
@@ -45,7 +45,7 @@ export class ListReader {
   /** Yields the entries of a span, a page at a time. */
   async *read({ from, isReverse, to }: Span): AsyncGenerator<Page> {
     const { paged } = this.#list;
-    const replaced = new Map(this.#list.replaced);
+    const replaced = new Map(replacementsOf(this.#list));
     const clip = (page: Page) => ({
       from: Math.max(from, page.from),
       entries: withReplaced(page, replaced).entries.slice(Math.max(0, from - page.from), to - page.from),
@@ -66,7 +66,7 @@ export class ListReader {
       position < list.paged
         ? await this.#load(await this.find(position), 0)
         : entriesInRecord(list, position, position + 1);
-    return withReplaced(page, new Map(list.replaced)).entries.slice(position - page.from);
+    return withReplaced(page, new Map(replacementsOf(list))).entries.slice(position - page.from);
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import type { BackgroundTask } from "../gate/background-tasks.js";
+import { replacementsOf } from "../gate/list-json.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { ListHead, PageRange } from "../gate/section-forms.js";
 import { needsSweep, type Sections } from "../gate/sections.js";
@@ -106,7 +107,8 @@ export class Pager implements BackgroundTask {
 
   async #rewrite(name: string, list: ListHead): Promise<void> {
     const { gate, pages } = this.#context;
-    const { generation, paged, replaced = [], start } = list;
+    const { generation, paged, start } = list;
+    const replaced = replacementsOf(list);
     const entries = new Map(replaced);
     const positions = [...entries.keys()].filter((position) => position < paged).sort((one, other) => one - other);
     const reader = new ListReader(pages, list);
