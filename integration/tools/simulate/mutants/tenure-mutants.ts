@@ -78,8 +78,8 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: STORE_RULES.moves,
     fault: "a node that alone has lost the store keeps its slots",
-    file: `${TENURE}/witnesses.ts`,
-    edits: [["session.cordon(owner, true);", ""]],
+    file: "packages/actors/src/sharding/hosts/host-machine.ts",
+    edits: [["this.#lack.sumMs >= LACK_MS", "false"]],
   },
   {
     invariant: STORE_RULES.linearizable,
