@@ -1,3 +1,4 @@
+import { drawNearby } from "./connections/sparse-mesh.js";
 import { KIND, STATUS } from "./messages/message.js";
 import type { Context } from "./state/context.js";
 import { cancel, type Timer } from "./timing/timer-queue.js";
@@ -35,9 +36,9 @@ export class GossipRounds {
   }
 
   #hold(): void {
-    const { dissemination, members, options, outbox, time } = this.#context;
+    const { dissemination, options, outbox, time } = this.#context;
     if (this.#tokenBucket.spend(time.now)) {
-      for (const member of members.draw(options.gossipFanout, STATUS.suspect)) {
+      for (const member of drawNearby(this.#context, options.gossipFanout, STATUS.suspect)) {
         const updates = dissemination.take(options.maxUpdatesPerMessage, time.now);
         if (updates.length === 0) break;
         outbox.send(member.id, [KIND.gossip, updates]);

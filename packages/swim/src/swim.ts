@@ -52,6 +52,8 @@ export interface SwimContext {
    * neither suspected nor declared unreachable, even if its acks are late. Default: unknown, so that only acks count.
    */
   readonly received?: ((id: string) => number | undefined) | undefined;
+  /** @internal Whether a message to a member needs no handshake. Default: none does. */
+  readonly isConnected?: ((id: string) => boolean) | undefined;
   /**
    * Receives the directives in order, after each call has finished its work. It may call the detector. It must not
    * throw.
@@ -83,7 +85,15 @@ export class Swim {
   #pausedAt: number | undefined;
 
   /** @throws SwimError `INVALID_OPTION` or `INVALID_MEMBER` */
-  constructor({ selfId, options: input = {}, random, now, perform, received = () => undefined }: SwimContext) {
+  constructor({
+    selfId,
+    options: input = {},
+    random,
+    now,
+    perform,
+    isConnected,
+    received = () => undefined,
+  }: SwimContext) {
     if (!isId(selfId)) throw invalidMember(selfId);
     const options = resolveOptions(input);
     const { probeTimeoutMs, stallThresholdMs } = options;
@@ -92,6 +102,7 @@ export class Swim {
       options,
       random,
       received,
+      isConnected,
       time: new ProtocolTime(now, { stallThresholdMs, listenMs: probeTimeoutMs }),
       timerQueue: new TimerQueue(),
       health: new LocalHealth(options.maxLocalHealth),
@@ -132,7 +143,7 @@ export class Swim {
     this.#rollCall = new RollCall(this.#context, this.#memberStates);
     this.#probes = new Probes(this.#context, this.#memberStates, () => {
       this.#rechecks.tryNext();
-      this.#rollCall.watchHealth();
+      this.#rollCall.watchHealth(() => this.#probes.neighbours);
     });
   }
 

@@ -23,7 +23,10 @@ const ANSWERED_MS = 3;
 const START_DELAY_MS = 200;
 /** Nodes that joined with many others wait one to three times this long instead, so that they do not start together. */
 const START_SPREAD_MS = 600;
-/** Probing starts this long after the first member was added, even if others are still being added. */
+/**
+ * Once a member is up, probing starts within this time, even if others are still being added. Before that, no node owns
+ * anything, and probing starts only when the formation has stood still for this long.
+ */
 const LONGEST_START_DELAY_MS = 5_000;
 /** The least time between two reports of the missing members, in milliseconds. Each costs a pass over all members. */
 const REPORT_EVERY_MS = 50;
@@ -43,6 +46,10 @@ export interface FailureDetectorContext {
   readonly received: (nodeId: string) => number | undefined;
   /** Whether many members are joining. Further ones then arrive in batches, with long pauses between them. */
   readonly isFilling?: () => boolean;
+  /** @internal Whether no member has been up yet. */
+  readonly isForming?: () => boolean;
+  /** @internal See `SwimContext.isConnected`. */
+  readonly isConnected?: (nodeId: string) => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
   readonly onReachability: (nodeId: string, reachability: Reachability) => void;
   /**
@@ -103,11 +110,13 @@ export class FailureDetector {
     if (this.#made === undefined && this.hasPaused) this.#make();
     if (this.#made !== undefined || !watched) return;
     const now = this.#context.clock.now();
-    this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
+    const isForming = this.#context.isForming?.() === true;
+    if (!isForming) this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
     const before = this.#startAt;
     const isFilling = this.#context.isFilling?.() === true;
     if (isFilling) this.#spreadMs ??= START_SPREAD_MS * (1 + 2 * this.#context.random());
-    this.#startAt = Math.min(isFilling ? Infinity : now + (this.#spreadMs ?? START_DELAY_MS), this.#latestStartAt);
+    const delayMs = isFilling || isForming ? LONGEST_START_DELAY_MS : (this.#spreadMs ?? START_DELAY_MS);
+    this.#startAt = Math.min(now + delayMs, this.#latestStartAt ?? Infinity);
     if (this.#startDelay !== undefined && this.#startAt >= before) return;
     this.#startDelay?.cancel();
     this.#startDelay = this.#delayStart(now);
@@ -207,12 +216,13 @@ export class FailureDetector {
 
   #make(): Swim {
     this.#startDelay?.cancel();
-    const { selfId, options, clock, random, received } = this.#context;
+    const { selfId, options, clock, isConnected, random, received } = this.#context;
     // Members are added with the current time. With an earlier one, the machine would see overdue timers and
     // assume a stall.
     const now = clock.now();
     const { hasPaused } = this;
-    const swim = new Swim({ selfId, options, random, received, now, perform: (what) => this.#perform(what) });
+    const perform = (what: SwimDirective) => this.#perform(what);
+    const swim = new Swim({ selfId, options, random, received, isConnected, now, perform });
     this.#made = swim;
     for (const tell of this.#early.splice(0)) tell(swim, now);
     if (hasPaused) swim.paused(this.#startAt, now);
@@ -238,8 +248,9 @@ export class FailureDetector {
         break;
       case "reachability": {
         // Suspicions stay inside the detector. Only a change to or from unreachable is reported.
-        const { id, from, to } = directive;
-        if (to !== "reachable") this.#context.renew(id);
+        const { id, from, to, because } = directive;
+        // Keep the connection on hearsay. All members hear a suspicion, and their handshakes would bury a busy node.
+        if (to !== "reachable" && because !== "told") this.#context.renew(id);
         if (to === "unreachable") this.#context.onReachability(id, "unreachable");
         else if (from === "unreachable") this.#context.onReachability(id, "reachable");
         break;

@@ -212,6 +212,8 @@ export class ClusterShell implements Joiner, MembershipView {
       },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
       isFilling: () => table.isFilling,
+      isForming: () => table.lastUpNumber === 0,
+      isConnected: (nodeId) => this.associations.isOpen(nodeId),
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),
       onMissing: (nodeIds, pausedAt) => this.core.setMissing(nodeIds, pausedAt),
       onVouched: (nodeIds) => this.#keeper?.note({ kind: "acked", nodeIds }),

@@ -1,3 +1,4 @@
+import { drawNearby } from "../connections/sparse-mesh.js";
 import { STATUS } from "../messages/message.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
@@ -57,9 +58,9 @@ export class OutOfTurnProbes {
    * find them one by one. A node whose health is bad for other reasons would only find more suspects.
    */
   #probeFurther(): void {
-    const { counters, health, members, time } = this.#context;
+    const { counters, health, time } = this.#context;
     if (health.score > HEALTH_AFTER_FAILURE) return;
-    for (const other of members.draw(FURTHER_MEMBERS, STATUS.reachable)) {
+    for (const other of drawNearby(this.#context, FURTHER_MEMBERS, STATUS.reachable)) {
       if (other.awaited > 0 || !this.#tokenBucket.spend(time.now)) continue;
       counters.probes++;
       new Probe(this.#context, this.#memberStates, other, time.now);

@@ -46,6 +46,23 @@ export class Pairing {
     }));
   }
 
+  /**
+   * @internal
+   * The partners on the ring of all reachable nodes: the next node in one round, and the previous one in the other. A change
+   * of the members gives only two nodes a new neighbour.
+   */
+  neighbours(round: number): Partner[] {
+    const nodes = this.#reachable();
+    if (nodes.length < 2) return [];
+    const own = nodes.indexOf(this.#self);
+    const [previous, next] = [(own + nodes.length - 1) % nodes.length, (own + 1) % nodes.length];
+    const pings = (index: number) => (index + round) % 2 === 0;
+    return [
+      ...(pings(own) ? [{ member: nodes[next] as Member, isOurs: true }] : []),
+      ...(pings(previous) ? [{ member: nodes[previous] as Member, isOurs: false }] : []),
+    ];
+  }
+
   #reachable(): readonly Member[] {
     this.#order ??= [this.#self, ...this.#members]
       .filter(({ status }) => status !== STATUS.unreachable)

@@ -1,15 +1,18 @@
+import { drawNearby, isUnmet, meetingShare } from "../connections/sparse-mesh.js";
 import { LIMITS, STATUS } from "../messages/message.js";
 import type { Context } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
-import { Pairing } from "./pairing.js";
+import { Pairing, type Partner } from "./pairing.js";
 import { Probe } from "./probe.js";
 
 /** Share of the time-out for which a node waits for the ping of its partner before it pings the partner itself. */
 const PATIENCE = 0.5;
 /** Share of a round that should be over before a ping starts the next one. */
 const MIN_ROUND_SHARE = 0.75;
+/** The local health with which a node begins in a sparse mesh: its first probes include handshakes. */
+const FIRST_HEALTH = 4;
 
 /**
  * The regular probes, in rounds that all nodes count alike. In each round, every node has a {@link Pairing partner}.
@@ -22,6 +25,9 @@ const MIN_ROUND_SHARE = 0.75;
  * For an idle node, waking up costs more than the work.
  *
  * A node in bad health does not trust its own timing: it pings its partners itself, and has rounds of its own.
+ *
+ * In a {@link meetingShare sparse mesh}, a node leaves out most partners that need a handshake. It checks its two neighbours
+ * on a ring in turn, so that two consecutive rounds still have a pair across any partition.
  */
 export class Probes {
   readonly #context: Context;
@@ -37,6 +43,8 @@ export class Probes {
   #missing: Member[] = [];
   #probes: Probe[] = [];
   #next: Timer | undefined;
+  /** See {@link meetingShare}. As of the start of this round. */
+  #share = 1;
 
   /** @param onPeriod called about once per period, even if there is no member to probe */
   constructor(context: Context, memberStates: MemberStates, onPeriod: () => void) {
@@ -44,6 +52,12 @@ export class Probes {
     this.#memberStates = memberStates;
     this.#onPeriod = onPeriod;
     this.#pairing = new Pairing(context.self, context.members);
+  }
+
+  /** @internal Both neighbours on the ring, if the mesh is sparse. */
+  get neighbours(): Member[] | undefined {
+    if (this.#share === 1) return undefined;
+    return [0, 1].flatMap((round) => this.#pairing.neighbours(round)).map(({ member }) => member);
   }
 
   /** The members or their reachability have changed. */
@@ -77,13 +91,15 @@ export class Probes {
 
   /** @param pingedBy the member whose ping started the round */
   #start(round: number, at: number, isEarly: boolean, pingedBy?: Member): void {
-    const { health, members, options, time } = this.#context;
+    const { health, members, options, random, time } = this.#context;
     // First, because their results can change local health.
     for (const probe of this.#probes) if (probe.endsAt <= time.now) probe.judge();
     this.#probes = this.#probes.filter(({ isOver }) => !isOver);
     this.#missing = [];
     cancel(this.#next);
     if (members.size === 0) return;
+    this.#share = meetingShare(this.#context);
+    if (this.#round === 0 && this.#share < 1) health.raise(FIRST_HEALTH);
     this.#round = round;
     this.#startedAt = at;
     this.#isEarly = isEarly;
@@ -92,10 +108,14 @@ export class Probes {
     const { size } = this.#pairing;
     const periods = health.score > 0 ? 1 : Math.max(1, (options.probesAtOnce * (size - 1)) / size);
     this.#endsAt = at + periods * periodMs;
-    const partners = this.#pairing.partners(round).filter(({ member }) => member !== pingedBy);
+    const partners = this.#partners(round, this.#share < 1 && random() < this.#share).filter(
+      ({ member }) => member !== pingedBy,
+    );
     if (health.score > 0) {
       // Suspected members have been probed already.
-      const [member = partners[0]?.member] = members.draw(1, STATUS.reachable);
+      const neighbour = this.neighbours?.[round % 2];
+      const [member = partners[0]?.member] =
+        neighbour?.status === STATUS.reachable ? [neighbour] : drawNearby(this.#context, 1, STATUS.reachable);
       if (member !== undefined) this.#probe(member);
     } else {
       for (const { member, isOurs } of partners) if (isOurs) this.#probe(member);
@@ -103,6 +123,18 @@ export class Probes {
     }
     for (let left = Math.round(periods); left > 0; left--) this.#onPeriod();
     this.#schedule();
+  }
+
+  /** @param meets whether this node opens a connection for its partner although the mesh is sparse */
+  #partners(round: number, meets: boolean): Partner[] {
+    const partners = this.#pairing.partners(round);
+    if (this.#share === 1) return partners;
+    const neighbours = this.#pairing.neighbours(round);
+    const others = partners.filter(({ member }) => neighbours.every((neighbour) => neighbour.member !== member));
+    return [
+      ...neighbours,
+      ...others.filter(({ member, isOurs }) => (meets && isOurs) || !isUnmet(this.#context, member)),
+    ];
   }
 
   #probe(member: Member): void {
@@ -119,7 +151,7 @@ export class Probes {
       this.#continueAt(this.#startedAt + patienceMs);
       return;
     }
-    const isOurs = this.#pairing.partners(following(this.#round)).some((partner) => partner.isOurs);
+    const isOurs = this.#partners(following(this.#round), false).some((partner) => partner.isOurs);
     // If the partner pings, its ping starts the next round, and this node need not wake up for it.
     this.#continueAt(this.#endsAt, health.score > 0 || isOurs ? 0 : patienceMs);
   }

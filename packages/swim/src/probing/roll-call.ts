@@ -146,16 +146,21 @@ export class RollCall {
     if (needsAck) for (const question of this.#open.values()) question.needsAck = true;
   }
 
-  /** Must be called in each round. A node in bad health probes slowly, so it asks a few when the pings of others end. */
-  watchHealth(): void {
+  /**
+   * Must be called in each round. A node in bad health probes slowly, so it asks a few when the pings of others end.
+   *
+   * @param few returns the members whose pings are expected, unless these are random ones
+   */
+  watchHealth(few?: () => readonly Member[] | undefined): void {
     const { health, options, time, timerQueue } = this.#context;
     if (health.score < ILL || this.#watch?.run !== undefined) return;
     const silenceMs = (options.probesAtOnce + 1) * options.probeIntervalMs;
     const at = this.#heardAt + silenceMs > time.now ? this.#heardAt + silenceMs : time.now + silenceMs;
     const heardAt = this.#heardAt;
     this.#watch = timerQueue.add(at, () => {
-      if (health.score >= ILL && this.#heardAt === heardAt && this.#step?.run === undefined) this.#sample(FEW, 1);
-      this.watchHealth();
+      if (health.score >= ILL && this.#heardAt === heardAt && this.#step?.run === undefined)
+        this.#sample(FEW, 1, few?.());
+      this.watchHealth(few);
     });
   }
 
@@ -197,9 +202,9 @@ export class RollCall {
     });
   }
 
-  #sample(count: number, intervals: number): void {
+  #sample(count: number, intervals: number, chosen?: readonly Member[]): void {
     const { members, time } = this.#context;
-    const asked = members.draw(count, STATUS.suspect);
+    const asked = chosen?.filter((member) => !members.isAbsent(member)) ?? members.draw(count, STATUS.suspect);
     if (asked.length === 0) return;
     if (count === SAMPLE) this.#sampledAt = time.now;
     this.#askAndWait(asked, undefined, intervals, (silent) => {

@@ -16,6 +16,8 @@ export interface Context {
   readonly random: () => number;
   /** Bytes received from a member over its connection, if known. */
   readonly received: (id: string) => number | undefined;
+  /** @internal See `SwimContext.isConnected`. */
+  readonly isConnected?: ((id: string) => boolean) | undefined;
   readonly time: ProtocolTime;
   readonly timerQueue: TimerQueue;
   readonly health: LocalHealth;

@@ -72,6 +72,11 @@ export class Members {
    * @param worst the highest status of a drawn member
    */
   draw(count: number, worst: number, except?: Member): Member[] {
+    return this.drawAmong(count, worst, (member) => member !== except);
+  }
+
+  /** @internal */
+  drawAmong(count: number, worst: number, isWanted: (member: Member) => boolean): Member[] {
     const drawn: Member[] = [];
     const all = this.#all;
     // A partial Fisher–Yates shuffle.
@@ -81,7 +86,7 @@ export class Members {
       this.#put(all[next] as Member, other);
       this.#put(member, next);
       const isThere = member.status <= worst && member.connected !== false && !this.isAbsent(member);
-      if (isThere && member !== except) drawn.push(member);
+      if (isThere && isWanted(member)) drawn.push(member);
     }
     return drawn;
   }
