@@ -32,6 +32,10 @@ export interface GossipContext {
 
 /** For how many gossip intervals new nodes are collected for one push, at most. */
 const BATCH_ROUNDS = 3;
+/** The most connections that a node other than the leader opens to push arrivals. */
+const FEW_DIALS = 4;
+/** If more connections are missing, the failure detector opens them at its own pace. */
+const MANY_DIALS = 24;
 
 interface News {
   readonly entry: MembershipEntry;
@@ -268,8 +272,12 @@ export class Gossip {
   #noticeChange(now: number, isJoin = false): void {
     if (sameDigest(this.#seen, this.#table.digest)) return;
     this.#seen = this.#table.digest;
-    const isNewNode = ({ entry, from }: News) => entry.status === "joining" && entry.node.id === from;
-    if (isJoin && this.#table.isFilling && [...this.#news.values()].every(isNewNode)) {
+    const isNewNode = ({ entry }: News) => entry.status === "joining";
+    if (
+      (isJoin || this.#table.lastUpNumber === 0) &&
+      this.#table.isFilling &&
+      [...this.#news.values()].every(isNewNode)
+    ) {
       const longestMs = BATCH_ROUNDS * this.#context.options.intervalMs;
       if (this.#news.size > 0) this.#pace.hold(now, longestMs);
       this.#trickle.postpone(now, longestMs);
@@ -281,10 +289,9 @@ export class Gossip {
   }
 
   #push(): void {
-    const { options, random, self } = this.#context;
+    const { isConnected, options, random, self } = this.#context;
     const peers = this.#livingPeers();
     const direct = peers.length <= options.directPushMembers;
-    const targets = direct ? peers : shuffled(peers, random).slice(0, fanout(peers.length));
     const news = [...this.#news.values()];
     this.#news.clear();
     for (const { entry } of news) {
@@ -295,7 +302,24 @@ export class Gossip {
     // batch even if it is alone in it.
     const needs = ({ id }: UniqueNode) => this.#table.isFilling || news.some(({ from }) => from !== id);
     const entries = news.map(({ entry }) => current(entry, this.#table));
+    const relay = this.#relayFor(entries, peers.filter(needs));
+    if (relay !== undefined) this.#sendEntries([relay], entries, true);
+    const own = relay === undefined ? peers : peers.filter(({ id }) => id !== relay.id && isConnected(id));
+    const targets = direct ? own : shuffled(own, random).slice(0, fanout(peers.length));
     this.#sendEntries(targets.filter(needs), entries, !direct || this.#context.hasBrokenLinks?.() === true);
+  }
+
+  /**
+   * Returns the leader if it should forward arrivals to the peers that this node has no connection with. The leader needs
+   * these connections anyway, for the reports. In a new cluster, every node has such news, and all pairs would shake
+   * hands at once.
+   */
+  #relayFor(entries: readonly MembershipEntry[], peers: readonly UniqueNode[]): UniqueNode | undefined {
+    const { isConnected, options, self } = this.#context;
+    const leader = this.#context.leader();
+    if (leader?.id === self.id || peers.length > options.directPushMembers) return undefined;
+    if (entries.some(({ status }) => statusRank(status) > statusRank("up"))) return undefined;
+    return peers.filter(({ id }) => !isConnected(id)).length > FEW_DIALS ? leader : undefined;
   }
 
   /** The leader, if it does not know this node's digest yet. */
@@ -334,15 +358,16 @@ export class Gossip {
     return missing[this.#rounds % missing.length];
   }
 
-  /** Soon after a change, repairs use connected peers. At rest, every member has its turn. */
+  /** Soon after a change, and while many connections are missing, repairs use connected peers. At rest, every member has its turn. */
   #peerForRound(): UniqueNode | undefined {
     const { isConnected, random } = this.#context;
-    if (this.#trickle.restless) {
-      const connected = this.#livingPeers().filter((node) => isConnected(node.id));
-      if (connected.length > 0) return connected[Math.floor(random() * connected.length)];
+    const peers = this.#livingPeers();
+    const connected = peers.filter((node) => isConnected(node.id));
+    if (connected.length > 0 && (this.#trickle.restless || peers.length - connected.length > MANY_DIALS)) {
+      return connected[Math.floor(random() * connected.length)];
     }
     const id = this.#peers.next(
-      () => this.#livingPeers().map((node) => node.id),
+      () => peers.map((node) => node.id),
       (peer) => this.#isLivingPeer(this.#table.get(peer)),
     );
     return id === undefined ? undefined : this.#table.get(id)?.node;
