@@ -1,6 +1,7 @@
 import type { Timer } from "@rollcall/core";
 import { ClusterError, isClusterError } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
+import { responseTimeout } from "../transport/response-timeout.js";
 import type { Connection } from "../transport/transport.js";
 import { Waits } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
@@ -138,7 +139,7 @@ class InboundHandshake {
     this.connection = connection;
     this.#acceptor = acceptor;
     const { clock, options } = acceptor.context;
-    this.#timer = clock.schedule(options.handshakeTimeoutMs, () => this.abandon());
+    this.#timer = responseTimeout(clock, options.handshakeTimeoutMs, () => this.abandon());
     connection.handle({
       onFrame: (frame) => this.#receive(frame),
       onClose: (error) => {

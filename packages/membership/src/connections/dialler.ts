@@ -1,8 +1,8 @@
 import type { Endpoint } from "@rollcall/core";
-import { ClusterError, isClusterError, PACKET_SIZE_HINT } from "../cluster-error.js";
-import type { UniqueNode } from "../members/node.js";
+import { ClusterError, isClusterError } from "../cluster-error.js";
+import { addressKey, type UniqueNode } from "../members/node.js";
+import { responseTimeout } from "../transport/response-timeout.js";
 import type { Connection } from "../transport/transport.js";
-import { limitWait } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
 import { type AssociationsContext, compareSettings } from "./associations-context.js";
 import {
@@ -15,6 +15,7 @@ import {
 import type { HandshakeSession, Unread } from "./handshake/handshake-session.js";
 import { admitPeer, isRemovedHere, reject, removed } from "./handshake/offer-checks.js";
 import { formatVersion, negotiateVersion, PROTOCOL_VERSION, SUPPORTED_VERSIONS } from "./handshake/protocol-version.js";
+import { handshakeTimedOut, type OverdueJoin, OverdueJoins } from "./overdue-joins.js";
 import type { Refusal } from "./refusals.js";
 
 /** The errors of dials whose peer has closed the connection without a response. */
@@ -46,15 +47,19 @@ interface Attempt {
   readonly session: HandshakeSession;
   readonly offer: Uint8Array;
   readonly onRefused: (refusal: Refusal) => void;
+  /** The address, if this is a join and not the dial of a known peer. */
+  readonly joins: Endpoint | undefined;
 }
 
 /** The dialling side of handshakes: it sends an offer, receives the answer and sends a confirmation. */
 export class Dialler {
   readonly #context: DiallerContext;
-  readonly #dials = new Set<AbortController>();
+  readonly #dials = new Map<AbortController, Endpoint>();
+  readonly #overdue: OverdueJoins;
 
   constructor(context: DiallerContext) {
     this.#context = context;
+    this.#overdue = new OverdueJoins(context.clock, context.options.handshakeTimeoutMs);
   }
 
   /** See `Associations.dial`. */
@@ -67,10 +72,13 @@ export class Dialler {
     signal?.throwIfAborted();
     const dial = new AbortController();
     const abort = () => dial.abort(signal?.reason);
-    this.#dials.add(dial);
+    this.#dials.set(dial, to);
     signal?.addEventListener("abort", abort);
     try {
       const { authentication, metadata, onRefused, options, sharedSettings, transport, view } = this.#context;
+      const joins = targetId === undefined ? to : undefined;
+      const peer = joins !== undefined && this.#overdue.isFull(to) && (await this.#overdue.next(to, dial.signal));
+      if (peer) return { kind: "associated", peer };
       const plan = authentication.plan && (await authentication.plan(to, targetId));
       for (;;) {
         dial.signal.throwIfAborted();
@@ -91,7 +99,8 @@ export class Dialler {
         // Only the refusal of the last attempt is reported.
         const refusals: Refusal[] = [];
         const report = plan === undefined ? onRefused : (refusal: Refusal) => void refusals.push(refusal);
-        const result = await this.#shakeHands({ connection, session, offer, onRefused: report }, decide, dial.signal);
+        const attempt = { connection, session, offer, onRefused: report, joins };
+        const result = await this.#shakeHands(attempt, decide, dial.signal);
         const [refusal] = refusals;
         if (refusal === undefined) return result;
         if (await plan?.triesAgain(refusal.rejection)) continue;
@@ -106,11 +115,16 @@ export class Dialler {
 
   /** Ends all pending dials with this error. */
   stop(reason: ClusterError): void {
-    for (const dial of this.#dials) dial.abort(reason);
+    for (const dial of this.#dials.keys()) dial.abort(reason);
+    this.#overdue.stop();
+  }
+
+  #isDialling(address: string): boolean {
+    return [...this.#dials.values()].some((to) => addressKey(to) === address);
   }
 
   #shakeHands(
-    { connection, offer, onRefused, session }: Attempt,
+    { connection, joins, offer, onRefused, session }: Attempt,
     decide: (accept: Accept) => Verdict,
     signal: AbortSignal,
   ): Promise<DialResult> {
@@ -123,12 +137,15 @@ export class Dialler {
       let cancelHook: (() => void) | undefined;
       let reading: Promise<void> | undefined;
       let closed: Error | undefined;
+      let overdue: OverdueJoin | undefined;
       const finish = (settle: () => void) => {
         if (isOver) return;
         isOver = true;
         cancelHook?.();
-        release();
+        timer.cancel();
+        signal.removeEventListener("abort", abort);
         settle();
+        overdue?.end();
       };
       const giveUp = (error: unknown) => {
         finish(() => {
@@ -138,10 +155,13 @@ export class Dialler {
       };
       const abort = () => giveUp(signal.reason);
       const timeOut = () => {
-        const what = `${remote} accepted the connection, but did not respond. ${PACKET_SIZE_HINT}.`;
-        giveUp(new ClusterError("HANDSHAKE_TIMED_OUT", what));
+        const error = handshakeTimedOut(remote);
+        if (joins === undefined || (cancelHook ?? reading) !== undefined) return giveUp(error);
+        overdue = this.#overdue.add(joins, () => giveUp(error));
+        fail(error);
       };
-      const release = limitWait(clock, options.handshakeTimeoutMs, timeOut, signal, abort);
+      const timer = responseTimeout(clock, options.handshakeTimeoutMs, timeOut);
+      signal.addEventListener("abort", abort);
       // The signal may have aborted after the connection was opened.
       if (signal.aborted) return abort();
 
@@ -172,6 +192,7 @@ export class Dialler {
           onUse(connection, from, (negotiateVersion(PROTOCOL_VERSION, protocol) ?? PROTOCOL_VERSION).minor);
         else connection.close();
         if (verdict === "use") compareSettings(this.#context, accept);
+        if (overdue !== undefined && verdict !== "await") overdue.peer = from;
         const associated = () => resolve({ kind: "associated", peer: from });
         if (verdict === "await") opened(from, signal).then(associated, fail);
         else associated();
@@ -202,6 +223,8 @@ export class Dialler {
           else giveUp(error);
         },
         onFrame: (frame) => {
+          // Drop a late answer unless a retry waits for it. The program may have given the join up.
+          if (overdue !== undefined && !this.#isDialling(overdue.address)) overdue.close();
           if (isOver) return;
           if ((cancelHook ?? reading) !== undefined) {
             return giveUp(new ClusterError("HANDSHAKE_FAILED", `${remote} sent a message before it was its turn.`));

@@ -3,6 +3,7 @@ import { type Clock, type Endpoint, formatEndpoint, type Timer } from "@rollcall
 import { ClusterError } from "../cluster-error.js";
 import { net } from "./addresses.js";
 import type { NameResolver } from "./name-resolver.js";
+import { responseTimeout } from "./response-timeout.js";
 
 export interface DialContext {
   readonly clock: Clock;
@@ -65,7 +66,7 @@ export async function dial(
         socket.destroy();
         failed(address, error);
       };
-      const limit = clock.schedule(timeoutMs, () => giveUp(failure(TIMED_OUT, "no response")));
+      const limit = responseTimeout(clock, timeoutMs, () => giveUp(failure(TIMED_OUT, "no response")));
       connecting.set(socket, limit);
       socket.once("error", giveUp);
       // Later errors have no receiver until the connection has an owner.
