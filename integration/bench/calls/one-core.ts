@@ -1,5 +1,5 @@
-import { readFileSync } from "node:fs";
-import { run, which } from "../../harness/servers/run.ts";
+import { which } from "../../harness/servers/run.ts";
+import { pin } from "../lib/pin.ts";
 import { inTurns } from "../lib/rounds.ts";
 import { verdicts } from "../lib/verdicts.ts";
 import { ENTITIES, FIRST_RELEASE, FLOOR, OURS } from "./candidates.ts";
@@ -31,10 +31,4 @@ export async function measureOnOneCore(pairs: Pairs, rounds: number, ms: number,
     verdicts.atMost(`${OURS}, processor time`, cost(OURS, FIRST_RELEASE), 1 / slack, ` × ${FIRST_RELEASE}`);
   }
   if (ENTITIES in pairs) verdicts.report(`${ENTITIES}, processor time`, cost(ENTITIES, OURS), ` × ${OURS}`);
-}
-
-/** Pins all threads of the processes to the first processor that this one may use. In a container that need not be 0. */
-async function pin(pids: readonly number[]): Promise<void> {
-  const processor = /^Cpus_allowed_list:\s+(\d+)/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? "0";
-  for (const pid of pids) await run(["taskset", "--all-tasks", "--cpu-list", "--pid", processor, String(pid)]);
 }

@@ -6,6 +6,8 @@ export interface Setup {
   readonly index: number;
   /** The interval between pings of a floor node, in milliseconds. Default: no pings. */
   readonly pingMs?: number | undefined;
+  /** How many of the first nodes the discovery lists. Default: 1. */
+  readonly contacts?: number | undefined;
 }
 
 export interface Usage {
@@ -34,5 +36,7 @@ export interface BenchNode {
   known(): number;
   /** How many of them are up. The floor has no such state and returns `known()`. */
   up(): number;
+  /** How often a member has become unreachable or down. */
+  losses(): number;
   traffic(): { readonly bytes: number; readonly frames: number; readonly connections: number };
 }

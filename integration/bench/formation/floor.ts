@@ -19,6 +19,7 @@ export const node: BenchNode = {
   onChange: () => {},
   known: () => known.size,
   up: () => known.size,
+  losses: () => 0,
   traffic: () => ({ bytes: sent, frames: sent / HELLO_BYTES, connections: known.size - 1 }),
   async start({ ports, index, pingMs }: Setup) {
     known.add(index);

@@ -29,6 +29,8 @@ export function expect(size: number): Promise<Reached> {
   });
 }
 
+export const losses = () => node.losses();
+
 export function usage(): Usage {
   const cpuMs = ownProcessorUs() / 1_000;
   const { bytes, frames, connections } = node.traffic();

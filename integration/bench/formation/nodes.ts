@@ -1,18 +1,25 @@
 import { freePort } from "../../harness/ports.ts";
 import { monotonicMs } from "../lib/clock.ts";
 import type { Processes } from "../lib/processes.ts";
-import type { Kind, Reached } from "./candidate.ts";
+import type { Kind, Reached, Setup } from "./candidate.ts";
 import type * as Node from "./node.ts";
 
 const NODE = new URL("node.ts", import.meta.url);
 
 /** Prepares several nodes of one kind, each in its own process. All modules are loaded before the first node starts. */
-export async function prepareNodes(processes: Processes, kind: Kind, count: number, pingMs?: number) {
+export async function prepareNodes(
+  processes: Processes,
+  kind: Kind,
+  count: number,
+  options?: Pick<Setup, "contacts" | "pingMs">,
+) {
   const ports = await Promise.all(Array.from({ length: count }, freePort));
   const nodes = ports.map(() => processes.fork<typeof Node>(NODE));
-  await Promise.all(nodes.map((node, index) => node.call.prepare(kind, { ports, index, pingMs })));
+  await Promise.all(nodes.map((node, index) => node.call.prepare(kind, { ports, index, ...options })));
   return {
     ports,
+    pids: nodes.map(({ pid }) => pid),
+    losses: async () => Math.max(...(await Promise.all(nodes.map((node) => node.call.losses())))),
     usage: () => Promise.all(nodes.map((node) => node.call.usage())),
 
     /**

@@ -15,7 +15,7 @@ export async function measureRest(seconds: number): Promise<void> {
   await using processes = new Processes();
   const floor = await prepareNodes(processes, "floor", NODES);
   await floor.start(0, NODES);
-  const talking = await prepareNodes(processes, "floor", NODES, PING_MS);
+  const talking = await prepareNodes(processes, "floor", NODES, { pingMs: PING_MS });
   await talking.start(0, NODES);
   const nodes = await prepareNodes(processes, "rollcall", NODES);
   await nodes.start(0, NODES);
