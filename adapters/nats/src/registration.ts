@@ -92,11 +92,17 @@ export function natsRegistration(self: ServiceInstance, setup: Setup): Registrat
         throw error;
       }
     },
-    async unregister() {
+    async unregister(_, { signal }) {
       isWithdrawn = true;
-      if (!bus) throw notConnected(setup);
       denied = undefined;
-      await say(bus, subjects.bye, encodeBye(lease.lease));
+      const sayGoodbye = (opened: Bus) => say(opened, subjects.bye, encodeBye(lease.lease));
+      if (bus) return sayGoodbye(bus);
+      if (!isAccepted) return;
+      // A server may be back before the next attempt to register was due.
+      const opened = await openWorkingBus(setup, signal, { lost() {}, denied() {} }, sayGoodbye).catch((cause) => {
+        throw notConnected(setup, cause);
+      });
+      await opened.close();
     },
     close() {
       setup.ownLeases.delete(lease.lease);
@@ -112,9 +118,9 @@ function tooLong(adapter: string, { host, port }: ServiceInstance, bytes: number
   return new DiscoveryError("MISCONFIGURED", message, { adapter });
 }
 
-function notConnected({ name, ttlMs }: Setup): DiscoveryError {
+function notConnected({ name, ttlMs }: Setup, cause: unknown): DiscoveryError {
   const message =
     `${name}: the goodbye was not sent, because there is no connection to a NATS server. Other nodes list this ` +
     `instance for up to ${ttlMs} ms more.`;
-  return new DiscoveryError("UNAVAILABLE", message, { adapter: name });
+  return new DiscoveryError("UNAVAILABLE", message, { adapter: name, cause });
 }

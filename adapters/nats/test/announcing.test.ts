@@ -126,6 +126,17 @@ describe("announcements", () => {
     expect(world.sent("alive").length).toBeGreaterThan(spoken);
   });
 
+  it("a withdrawal sends its goodbye if the server is back before the next attempt to register", async () => {
+    const world = new World();
+    const announcement = await world.announce(1);
+    world.server.stop();
+    await world.clock.advance(10);
+    world.server.start();
+    await world.withdraw(announcement);
+    expect(world.sent("bye")).toHaveLength(1);
+    expect(world.server.open).toBe(0);
+  });
+
   it("a withdrawal rejects if the goodbye cannot be sent", async () => {
     const world = new World();
     const announcement = await world.announce(1);
