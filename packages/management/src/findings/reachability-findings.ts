@@ -17,14 +17,16 @@ export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {
   const silentIds = new Set(clusterReport.reports.flatMap(({ explanation }) => silentIdsOf(explanation)));
   const silent = nodes.filter((node) => silentIds.has(idOf(node)) && hasNoReport(node));
   const missed = new Set([...seenAs("unreachable"), ...silent]);
-  const unreachable = nodes.filter((node) => missed.has(node) && !down.includes(node));
+  // A member with a wrong address is taken for ended until it refutes that. Its report shows that it runs.
+  const refuting = [...missed].filter((node) => !hasNoReport(node) && isOnlyRefused(clusterReport, node));
+  const unreachable = nodes.filter((node) => missed.has(node) && !down.includes(node) && !refuting.includes(node));
   // Members that still answer this node are not lost, whatever others see.
   const lost = unreachable.filter(hasNoReport);
   const partly = unreachable.filter((node) => !lost.includes(node));
   // A member that has only missed the request for its report may be paused, which is no fault of a link.
   const indirect = clusterReport.reports.flatMap(({ explanation }) => explanation?.failureDetector.indirect ?? []);
   const late = seenAs("unanswered").filter((node) => !indirect.includes(idOf(node)));
-  const doubted = new Set([...seenAs("suspect"), ...late]);
+  const doubted = new Set([...seenAs("suspect"), ...late, ...refuting]);
   const suspects = nodes.filter((node) => doubted.has(node) && !unreachable.includes(node) && !down.includes(node));
   return [
     ...(lost.length > 0 ? lostMembers(clusterReport, lost) : []),
@@ -32,6 +34,14 @@ export function reachabilityFindings(clusterReport: ClusterReport): Finding[] {
     ...(unreachable.length === 0 ? brokenLinks(matrix, [...late, ...down]) : []),
     ...(suspects.length > 0 ? [suspected(suspects)] : []),
   ];
+}
+
+/** Whether all doubts about a member come from refused connections or from gossip, and none from its silence. */
+function isOnlyRefused({ reports }: ClusterReport, node: string): boolean {
+  const doubts = reports
+    .flatMap(({ explanation }) => explanation?.failureDetector.doubts ?? [])
+    .filter(({ id }) => id === idOf(node));
+  return doubts.length > 0 && doubts.every(({ because }) => because === "refused" || because === "told");
 }
 
 function lostMembers(clusterReport: ClusterReport, lost: readonly string[]): Finding[] {

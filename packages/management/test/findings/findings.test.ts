@@ -60,6 +60,24 @@ describe("the findings on a cluster", () => {
     expect(finding).toMatchObject({ severity: "critical", what: `The process of ${addressOf(3)} has ended.` });
   });
 
+  it.each([
+    ["kill", false],
+    ["powerOff", true],
+  ] as const)(
+    "blame the network for a member that reports, although it looks as after %s: %s",
+    async (fault, blames) => {
+      await using world = new SimulatedCluster({ seed: 2 });
+      const [first, , third] = (await fiveNodes(world)) as [ClusterSystem, ClusterSystem, ClusterSystem];
+      const own = { node: String(third.cluster.self), explanation: third.cluster.explain() };
+      world[fault](third);
+      await world.clock.until(() => first.cluster.membership.at(third.cluster.self)?.reachability === "unreachable");
+      const picture = pictureFrom(world, first);
+      const reports = picture.reports.map((report) => (report.node === own.node ? own : report));
+      const problems = findAll({ ...picture, reports }).filter(({ severity }) => severity !== "notice");
+      expect(problems.map(({ code }) => code)).toEqual(blames ? ["MEMBER_PARTLY_REACHABLE"] : []);
+    },
+  );
+
   it("tell a process that has ended from a machine that is off", async () => {
     await using world = new SimulatedCluster({ seed: 10 });
     const [first, , third, fourth] = (await fiveNodes(world)) as [
