@@ -37,12 +37,14 @@ let adapter: string;
 
 beforeAll(async () => {
   await installManagers();
-  const core = { "@rollcall/core": await later("core", {}, "export const addedLater = 1;") };
-  const below = { "@rollcall/join": await later("join", core), "@rollcall/swim": await later("swim", {}) };
-  const membership = await later("membership", { ...core, ...below });
-  const actors = await later("actors", { ...core, "@rollcall/membership": membership });
+  // One tarball for each dependent. Yarn 1 unpacks a tarball for each of them, without a lock, into a folder that is
+  // named after its path: TarballResolver in its source.
+  const core = async () => ({ "@rollcall/core": await later("core", {}, "export const addedLater = 1;") });
+  const below = { "@rollcall/join": await later("join", await core()), "@rollcall/swim": await later("swim", {}) };
+  const membership = await later("membership", { ...(await core()), ...below });
+  const actors = await later("actors", { ...(await core()), "@rollcall/membership": membership });
   entities = await later("entities", { "@rollcall/actors": actors });
-  adapter = await later("static", core, 'export { addedLater } from "@rollcall/core";');
+  adapter = await later("static", await core(), 'export { addedLater } from "@rollcall/core";');
 });
 
 describe.concurrent.each(MANAGERS)("with $name", (manager) => {
