@@ -84,7 +84,7 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     const request = Buffer.concat(write.mock.calls.map(([chunk]) => chunk as Buffer));
     write.mockRestore();
     socket.write(request.subarray(0, -missing));
-    await expect.poll(() => sessions("wait_event = 'ClientRead' AND state = 'active'")).toBe(1);
+    await expect.poll(() => sessions("wait_event = 'ClientRead' AND state = 'idle in transaction'")).toBe(1);
     expect(await outcome(other.claim(ids))).toBe("fine");
     socket.write(request.subarray(-missing));
     expect(await committed).toEqual(["fenced", "fenced"]);

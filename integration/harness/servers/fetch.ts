@@ -20,6 +20,7 @@ import { findPorcupine } from "./install/porcupine.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
 import { findMongodb } from "./mongodb.ts";
 import { findNats } from "./nats.ts";
+import { findPgpool } from "./pgpool.ts";
 import { findPgBouncer, findPostgres } from "./postgres.ts";
 import { findRedis, findValkey } from "./redis.ts";
 import { which } from "./run.ts";
@@ -39,6 +40,7 @@ const SERVERS = {
   redis: { find: findRedis, from: "Debian packages" },
   valkey: { find: findValkey, from: "Debian packages" },
   postgres: { find: findPostgres, from: "Debian packages" },
+  pgpool: { find: findPgpool, from: "Debian packages" },
   pgbouncer: { find: findPgBouncer, from: "Debian packages" },
   prometheus: { find: findPrometheus, from: "Debian packages" },
   nginx: { find: findNginx, from: "Debian packages" },

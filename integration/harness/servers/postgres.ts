@@ -151,8 +151,8 @@ function childrenOf(pid: number): number[] {
   return listed.split(/\s/).filter(Boolean).map(Number);
 }
 
-/** Starts PgBouncer in transaction mode. @returns its port, and the process */
-export async function startPgBouncer({ programs, env }: PgBouncer, server: PostgresServer) {
+/** Starts PgBouncer. @returns its port, and the process */
+export async function startPgBouncer({ programs, env }: PgBouncer, server: PostgresServer, mode = "transaction") {
   const port = await freePort();
   const process = await ServerProcess.start("pgbouncer", async (folder) => {
     const file = join(folder, "pgbouncer.ini");
@@ -161,7 +161,7 @@ export async function startPgBouncer({ programs, env }: PgBouncer, server: Postg
     const lines = [
       ...["[databases]", `* = host=127.0.0.1 port=${server.port}`, "[pgbouncer]", "listen_addr = 127.0.0.1"],
       ...[`listen_port = ${port}`, "unix_socket_dir =", "auth_type = scram-sha-256", `auth_file = ${users}`],
-      "pool_mode = transaction",
+      `pool_mode = ${mode}`,
     ];
     await writeFile(file, lines.join("\n"));
     await give(folder, file, users);

@@ -5,8 +5,9 @@ import type { PostgresClient } from "../server/server.js";
 import { Cancellations } from "./cancellations.js";
 import { checkOutsFrom } from "./check-outs.js";
 import type { Route } from "./dial.js";
-import { send } from "./requests.js";
+import { Sender } from "./sender.js";
 import { hangUp, limited, type Session, type Sessions, type Timing } from "./sessions.js";
+import { senderFor } from "./single-client.js";
 
 /** Uses the pool or client of the application, which stays open. */
 export function sessionsOf(client: PostgresClient, timing: Timing): Sessions {
@@ -17,12 +18,13 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
   const { clock, timeoutMs } = timing;
   const cancellations = new Cancellations(timing);
   const checkOut = checkOutsFrom(pool);
+  const sender = new Sender();
   const lend = (client: PoolClient): Session => ({
     client,
     query(request) {
       // A shorter `query_timeout` of the pool would hide that the statement still runs.
       const hasNone = Reflect.get(client, "connectionParameters")?.query_timeout === false;
-      return send(client, request, hasNone ? undefined : 2 * timeoutMs + 1_000);
+      return sender.send(client, request, hasNone ? undefined : 2 * timeoutMs + 1_000);
     },
     release: () => client.release(),
     discard(running) {
@@ -43,12 +45,17 @@ function ofPool(pool: Pool, timing: Timing): Sessions {
 
 /** Only `statement_timeout` ends its statements, because a request to cancel could hit one of the application. */
 function ofClient(client: Client & Session["client"], { timeoutMs }: Timing): Sessions {
+  let sender: Sender | undefined;
   let last: Promise<unknown> = Promise.resolve();
   const query: Session["query"] = (request, { signal }) => {
     // The queue of the client itself is deprecated. `query_timeout` removes a statement from there.
-    const response = last.then(() => {
+    const response = last.then(async () => {
+      if (!sender) {
+        signal.throwIfAborted();
+        sender = await senderFor(client, timeoutMs);
+      }
       signal.throwIfAborted();
-      return send(client, request, timeoutMs);
+      return sender.send(client, request, timeoutMs);
     });
     last = response.catch(() => {});
     return response;

@@ -5,6 +5,7 @@ import { Attempts } from "./attempts.js";
 import { Sockets } from "./dial.js";
 import { failover } from "./failover.js";
 import type { Connection } from "./login.js";
+import { Sender } from "./sender.js";
 import { hangUp } from "./sessions.js";
 
 /** An unused connection is closed after this time, before a firewall forgets it. */
@@ -35,6 +36,7 @@ interface Taker {
 /** The connections to one server. Pools that share them keep their own limits, so that none can starve another. */
 export class Connections {
   readonly sockets = new Sockets();
+  readonly sender = new Sender();
   readonly open: ReturnType<typeof failover>;
   readonly #spare: number;
   readonly #all = new Set<Connection>();

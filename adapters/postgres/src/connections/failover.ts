@@ -2,6 +2,7 @@ import { isDiscoveryError, shuffled } from "@rollcall/core";
 import type { Host, Role } from "../url/destination.js";
 import type { Attempts } from "./attempts.js";
 import { type Connection, type Dialer, logIn } from "./login.js";
+import { selectOnPrimary } from "./requests.js";
 import { hangUp } from "./sessions.js";
 
 /** For so long, a host that gave no response is tried last. A lease has no time to wait for it again and again. */
@@ -57,7 +58,10 @@ export function failover(attempts: Attempts): (dialer: Dialer, signal: AbortSign
 async function connectAs(role: Role, dialer: Dialer, host: Host, signal: AbortSignal): Promise<Connection> {
   const connection = await logIn(dialer, host, signal);
   try {
-    if (role === "any" || (await connection.client.query(`SELECT 1 WHERE ${CONDITIONS[role]}`)).rowCount) {
+    if (
+      role === "any" ||
+      (await connection.client.query(selectOnPrimary(`SELECT 1 WHERE ${CONDITIONS[role]}`))).rowCount
+    ) {
       return connection;
     }
     throw new Error(`The server does not match target_session_attrs=${role}`);

@@ -3,7 +3,6 @@ import type { Destination } from "../url/destination.js";
 import { Cancellations } from "./cancellations.js";
 import { Connections } from "./connections.js";
 import type { Connection } from "./login.js";
-import { send } from "./requests.js";
 import { limited, type Session, type Sessions } from "./sessions.js";
 
 /**
@@ -19,7 +18,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
   const library = import("pg");
   library.catch(() => {});
   const connections = shared ?? new Connections(1);
-  const { open, sockets } = connections;
+  const { open, sender, sockets } = connections;
   const cancellations = new Cancellations(server);
   const waiting = new Set<() => void>();
   let lent = 0;
@@ -44,7 +43,7 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
     open({ server, destination, sockets, Client: (await library).Client }, signal);
   const lend = (connection: Connection, lentAt = clock.now()): Session => ({
     client: connection.client,
-    query: (request) => send(connection.client, request),
+    query: (request) => sender.send(connection.client, request),
     release() {
       connections.release(connection, clock.now());
       passTurn();

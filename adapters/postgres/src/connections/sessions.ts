@@ -2,6 +2,7 @@ import type { Socket } from "node:net";
 import { type Clock, scheduleTimeout } from "@rollcall/core";
 import type { Client } from "pg";
 import type { Request } from "./requests.js";
+import { FlowRefusedError } from "./sender.js";
 
 export type Row = Record<string, unknown>;
 
@@ -126,6 +127,9 @@ export async function withSession<T>(
   sessions.uses.push(giveUp);
   try {
     return await result;
+  } catch (error) {
+    if (error instanceof FlowRefusedError && !isGivenUp) return await borrow();
+    throw error;
   } finally {
     sessions.uses.splice(sessions.uses.indexOf(giveUp), 1);
     parent.removeEventListener("abort", onAbort);

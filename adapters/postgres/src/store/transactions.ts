@@ -7,7 +7,7 @@ import { exposedTo, warnIfOpen } from "../server/exposure.js";
 import type { Server } from "../server/server.js";
 import { literal } from "../server/table.js";
 import { CONFLICTS, LOCK, reportToNode, settingsOf } from "../statements.js";
-import { keptPlans } from "./plans.js";
+import { keptPlans, UNKNOWN_TO_PGPOOL } from "./plans.js";
 import type { Query } from "./queries.js";
 import { rejectionOf } from "./rejections.js";
 import type { StoreTables } from "./tables.js";
@@ -119,7 +119,11 @@ export function transactionsOn(sessionsFor: (query: Query) => Sessions, server: 
         const isDropped = isSent && code === "42P01";
         if (isClosed) interruption = error;
         if (isDropped) isChecked = false;
-        if (retries < MAX_RETRIES && (isClosed || isDropped || CONFLICTS.includes(code))) continue;
+        if (
+          retries < MAX_RETRIES &&
+          (isClosed || isDropped || message === UNKNOWN_TO_PGPOOL || CONFLICTS.includes(code))
+        )
+          continue;
         // The lock may be that of the interrupted query, whose outcome is unknown.
         throw toPostgresError(code === LOCK_TIMEOUT ? (interruption ?? error) : error, server);
       }

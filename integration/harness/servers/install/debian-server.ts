@@ -37,7 +37,7 @@ export async function findProgramSet<Name extends string>(
     const server = programs[names[0] as Name];
     // Fails here instead of in a test if a library is missing.
     const version = await run([server, ...versionArguments], { env: { ...process.env, ...env } });
-    return { programs, env, description: `${version.trim().split("\n")[0]}, ${server}` };
+    return { programs, env, description: `${version.trim().split("\n")[0] || name}, ${server}` };
   };
   const installed = names.map((program) => [program, which(program)] as const);
   if (!ignoreInstalled && installed.every(([, path]) => path !== undefined)) {

@@ -1,0 +1,29 @@
+import type { Client } from "pg";
+import { selectOnPrimary } from "./requests.js";
+import { Responses } from "./responses.js";
+import { Sender } from "./sender.js";
+import type { Result, Session } from "./sessions.js";
+
+/** The limit of Linux. Most process ids that a pooler makes up are above it. */
+const MAX_PROCESS_ID = 2 ** 22;
+
+/** Chooses the flow for the only connection of an application, without an attempt that could close it. */
+export async function senderFor(client: Client & Session["client"], timeoutMs: number): Promise<Sender> {
+  const cautious = new Sender({ maySync: false });
+  // In pipeline mode, the next responses may be those of the application.
+  if (Reflect.get(client, "pipeline") || !client.connection?.parse) return cautious;
+  const responses = Responses.of(client.connection);
+  const ask = (text: string) => cautious.send(client, text, timeoutMs) as Promise<Result>;
+  const { rows } = await ask(selectOnPrimary("SELECT pg_backend_pid()::text AS id"));
+  if (rows[0]?.id !== String(client.processID) && responses.status === "I") {
+    if (Number(client.processID) >>> 0 > MAX_PROCESS_ID) return cautious;
+    try {
+      // Pgpool-II may have passed on the process id of a standby.
+      await ask("SHOW pool_version");
+    } catch (error) {
+      if (Object(error).severity) return cautious;
+      throw error;
+    }
+  }
+  return new Sender({ maySync: true });
+}
