@@ -15,7 +15,7 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
   mongodb: ["mongodb", "postgres", "porcupine"],
   mysql: ["mariadb", "mysql", "postgres", "porcupine"],
   nats: ["nats-old", "nats-new"],
-  postgres: ["postgres", "pgbouncer"],
+  postgres: ["postgres", "pgbouncer", "pgpool"],
   redis: ["redis", "valkey"],
 };
 
