@@ -7,6 +7,7 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { sqliteBackend } from "@rollcall/sqlite";
 import { expect, it } from "vitest";
+import { isOfBusyMachine } from "../harness/busy-machine.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { exampleModule } from "./support/example-module.ts";
 
@@ -44,5 +45,5 @@ it("the script of the page on clients calls and ends, and its server has nothing
 
   await expect.poll(() => server.cluster.explain().clients).toBeUndefined();
   expect(server.cluster.explain().changes).toHaveLength(changes.length);
-  expect(warnings).toEqual([]);
+  expect(warnings.filter((line) => !isOfBusyMachine(String(line)))).toEqual([]);
 });

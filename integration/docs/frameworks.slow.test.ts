@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { unexpectedLines } from "../harness/busy-machine.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 import { exampleModule } from "./support/example-module.ts";
@@ -44,7 +45,7 @@ async function servesAuctions(
   await expect.poll(first.ready).toBe(503);
   expect(await first.program.exited, first.program.stderr).toEqual({ code: 0, signal: null });
   expect(await second.bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
-  expect(first.program.stderr.replace(/.*is not up yet.*\n/, "").replace(/.*created the tables.*\n/, "")).toBe("");
+  expect(unexpectedLines(first.program.stderr.replace(/.*created the tables.*\n/, ""))).toEqual([]);
   return first.program.stdout;
 }
 

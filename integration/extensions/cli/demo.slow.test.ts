@@ -52,7 +52,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
     expect(await demo.exited).toEqual({ code: 1, signal: null });
     const failed = demo.events.find(({ event }) => event === "step-failed");
     expect(failed?.afterMs).toBeGreaterThanOrEqual(10_000);
-    expect(failed?.missing).toEqual(expect.arrayContaining([expect.stringContaining(` ${node}`)]));
+    expect(failed?.missing).toEqual(expect.arrayContaining([expect.stringMatching(`\\b${node}\\b`)]));
     const explained = demo.events.filter(({ event }) => event === "explanation").map((each) => each.node);
     expect(explained).not.toContain(node);
     expect(explained.length).toBeGreaterThan(0);

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { isOfBusyMachine } from "../../harness/busy-machine.ts";
 import { temporaryFolder } from "../../harness/cleanup.ts";
 import { freePort } from "../../harness/ports.ts";
 import type { Exit } from "../../harness/processes/child.ts";
@@ -36,7 +37,10 @@ export async function stop(program: NodeProcess): Promise<Exit> {
 }
 
 export const complaints = ({ stderr, stdout }: NodeProcess) =>
-  `${stdout}${stderr}`.split("\n").filter((line) => /WARN|ERROR/.test(line));
+  `${stdout}${stderr}`
+    .split("\n")
+    .filter((line) => /WARN|ERROR/.test(line))
+    .filter((line) => !isOfBusyMachine(line));
 
 export const CONFIG = readFileSync(join(EXAMPLE, "nginx.conf"), "utf8");
 
@@ -82,6 +86,5 @@ export async function restartBehind(written: string, isPaced: boolean): Promise<
   for (const [auction, bids] of bidders.accepted) {
     expect(await (await fetch(`http://127.0.0.1:${front}/auctions/${auction}`)).json()).toMatchObject({ bids });
   }
-  // On a busy machine, the first process can wait for the others long enough to say so.
-  expect(programs.flatMap(complaints).filter((line) => !line.includes("this node is not up yet"))).toEqual([]);
+  expect(programs.flatMap(complaints)).toEqual([]);
 }

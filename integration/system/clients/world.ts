@@ -3,6 +3,7 @@ import { DistributedActor, receptionKey } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { SimulatedCluster, type SimulatedClusterOptions } from "@rollcall/testkit";
 import { topic } from "@rollcall/topics";
+import { isOfBusyMachine } from "../../harness/busy-machine.ts";
 
 export class Counter extends DistributedActor.with("add", "large", "numbers") {
   readonly #handled: string[];
@@ -37,7 +38,7 @@ export const countersOf = (system: ClusterSystem) => entities(system).proxy("cou
 
 /** Servers with entities, a singleton, a pool and a topic, and their clients. */
 export class World extends SimulatedCluster {
-  /** The warnings and errors of all servers. */
+  /** The warnings and errors of all servers, except those of a busy machine. */
   readonly warnings: string[] = [];
   /** The ids of all calls that were handled. */
   readonly handled: string[] = [];
@@ -48,7 +49,9 @@ export class World extends SimulatedCluster {
   }
 
   async servers(count: number): Promise<[ClusterSystem, ...ClusterSystem[]]> {
-    const note = (_: object, message?: string) => void this.warnings.push(String(message));
+    const note = (_: object, message?: string) => {
+      if (!isOfBusyMachine(String(message))) this.warnings.push(String(message));
+    };
     const configure = (settings: ClusterSettings) => {
       settings.logger = { debug() {}, info() {}, warn: note, error: note };
     };

@@ -1,6 +1,7 @@
 import { Writable } from "node:stream";
 import { pino } from "pino";
 import { expect, it } from "vitest";
+import { isOfBusyMachine, unexpectedLines } from "../../harness/busy-machine.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
 import { allUp, startNode, startNodeThatKnows } from "./support/node.ts";
 import { WirePeer } from "./support/wire-peer.ts";
@@ -54,7 +55,7 @@ it("a system logs only membership and leader changes, its start and its end at t
   await first.cluster.waitFor([second.cluster.self], "removed", { withinMs: 60_000 });
   await first.shutdown();
 
-  const said = [...new Set(lines.map(({ msg }) => msg))];
+  const said = [...new Set(lines.map(({ msg }) => msg))].filter((msg) => !isOfBusyMachine(String(msg)));
   expect(said.sort()).toEqual(["leader changed", "listening", "member changed", "shut down"]);
 });
 
@@ -63,7 +64,7 @@ it("a healthy cluster writes nothing by default", async () => {
 
   expect(await program.exited).toEqual({ code: 0, signal: null });
   expect(program.stdout).toBe("");
-  expect(program.stderr).toBe("");
+  expect(unexpectedLines(program.stderr)).toEqual([]);
 });
 
 it("a job that throws and a process that stays alone each write a line to stderr by default", async () => {

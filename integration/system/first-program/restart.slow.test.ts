@@ -3,6 +3,7 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { topic } from "@rollcall/topics";
 import { expect, it } from "vitest";
+import { unexpectedLines } from "../../harness/busy-machine.ts";
 import { freePort } from "../../harness/ports.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
 import { node } from "../shutdown/support.ts";
@@ -58,7 +59,7 @@ it("a node returns in the same process 100 times, with its entities, topics and 
   expect(all.heapBytes - half.heapBytes).toBeLessThan(3_000_000);
   expect((await fetch(`http://127.0.0.1:${setup.managementPort}/ready`)).status).toBe(200);
   expect(await device.kill("SIGTERM")).toEqual({ code: 0, signal: null });
-  expect(device.stderr).toBe("");
+  expect(unexpectedLines(device.stderr)).toEqual([]);
 });
 
 it("a process whose downed node is about to restart still serves requests, and a signal ends it", async () => {

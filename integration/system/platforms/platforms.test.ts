@@ -6,6 +6,7 @@ import { describe, it } from "vitest";
 import { examplesIn } from "../../../scripts/lib/examples.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { isOfBusyMachine } from "../../harness/busy-machine.ts";
 import { findFaultyNetworks } from "../../harness/network/site.ts";
 import { Child } from "../../harness/processes/child.ts";
 import { findPostgres } from "../../harness/servers/postgres.ts";
@@ -142,10 +143,9 @@ describe.skipIf(!namespaces || !redis)("the program of the page on platforms", (
         expect(address?.unanswered).toEqual([]);
         expect(JSON.stringify(changes)).toContain("leaving");
       }
-      // A slow start is logged, and depends on the machine.
-      // A backend also warns of a slow database, and of its new tables.
-      const expected = database ? / rollcall warn: / : /is not up yet|own address yet/;
-      expect(logged().filter((line) => !expected.test(line))).toEqual([]);
+      // A backend warns of a slow database, and of its new tables.
+      const isExpected = (line: string) => (database ? line.includes(" rollcall warn: ") : isOfBusyMachine(line));
+      expect(logged().filter((line) => !isExpected(line))).toEqual([]);
     },
   );
 });

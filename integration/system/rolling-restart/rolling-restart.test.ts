@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
+import { unexpectedLines } from "../../harness/busy-machine.ts";
 import { freePort } from "../../harness/ports.ts";
 import type { NodeProcess } from "../../harness/processes/node-process.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
@@ -50,8 +51,6 @@ it("no request fails and nothing is logged while three processes restart one aft
 
   console.log(`${figures.requests} requests, ${figures.perSecond} a second; the slowest took ${figures.slowestMs} ms`);
   expect(failures).toEqual([]);
-  // On a busy machine, the first process can wait for the others long enough to say so.
-  const logged = programs.flatMap(({ stderr }) => stderr.split("\n").filter((line) => line !== ""));
-  expect(logged.filter((line) => !line.includes("this node is not up yet"))).toEqual([]);
+  expect(programs.flatMap(({ stderr }) => unexpectedLines(stderr))).toEqual([]);
   if (FULL_RATE) expect(figures.perSecond).toBeGreaterThan(490);
 });

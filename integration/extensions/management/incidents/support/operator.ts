@@ -6,16 +6,17 @@ import { type Finding, findAll } from "@rollcall/management/findings";
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { REPOSITORY } from "../../../../../scripts/lib/workspace.ts";
+import { isOfBusyMachine } from "../../../../harness/busy-machine.ts";
 import { NodeProcess } from "../../../../harness/processes/node-process.ts";
 
 const COMMAND = join(REPOSITORY, "packages/cli/dist/bin.js");
 /** Set this variable to a folder to get a picture of each incident. */
 const { ROLLCALL_SCREENS: screens } = process.env;
 
-/** Without times, and without the finding that a busy test machine causes. */
+/** Without times, and without the findings that a busy test machine causes. */
 export function comparable(sentences: readonly string[]): string[] {
   return sentences
-    .filter((what) => !what.startsWith("The event loop is blocked"))
+    .filter((what) => !isOfBusyMachine(what))
     .map((what) => what.replace(/(\d+ \w+, )?\d\d:\d\d:\d\d/, "TIME"));
 }
 

@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import type { Finding } from "@rollcall/management/findings";
 import { expect } from "vitest";
 import { REPOSITORY } from "../../../../../scripts/lib/workspace.ts";
+import { isOfBusyMachine } from "../../../../harness/busy-machine.ts";
 import type { Cleanup } from "../../../../harness/cleanup.ts";
 import { Child } from "../../../../harness/processes/child.ts";
 import { NodeProcess } from "../../../../harness/processes/node-process.ts";
@@ -59,7 +60,7 @@ export class Seats {
       comparable(sentences).map((what) => what.replace(/[\d.]+:\d+/g, "NODE").replace("do leases and", "does"));
     const look = async () => {
       const { findings } = JSON.parse((await this.run("rollcall explain --json")).text) as { findings: Finding[] };
-      problems = findings.filter(({ severity }) => severity !== "notice");
+      problems = findings.filter(({ severity, what }) => severity !== "notice" && !isOfBusyMachine(what));
       return general(problems.map(({ what }) => what));
     };
     await expect.poll(look, { interval: 500 }).toEqual(general(wanted));
