@@ -54,6 +54,8 @@ export interface SwimContext {
   readonly received?: ((id: string) => number | undefined) | undefined;
   /** @internal Whether a message to a member needs no handshake. Default: none does. */
   readonly isConnected?: ((id: string) => boolean) | undefined;
+  /** @internal Whether nothing on this node has to stop if the others have given it up. Default: false. */
+  readonly ownsNothing?: (() => boolean) | undefined;
   /**
    * Receives the directives in order, after each call has finished its work. It may call the detector. It must not
    * throw.
@@ -92,6 +94,7 @@ export class Swim {
     now,
     perform,
     isConnected,
+    ownsNothing,
     received = () => undefined,
   }: SwimContext) {
     if (!isId(selfId)) throw invalidMember(selfId);
@@ -103,6 +106,7 @@ export class Swim {
       random,
       received,
       isConnected,
+      ownsNothing,
       time: new ProtocolTime(now, { stallThresholdMs, listenMs: probeTimeoutMs }),
       timerQueue: new TimerQueue(),
       health: new LocalHealth(options.maxLocalHealth),

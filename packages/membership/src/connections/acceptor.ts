@@ -1,7 +1,6 @@
-import type { Timer } from "@rollcall/core";
+import { scheduleTimeout, type Timer } from "@rollcall/core";
 import { ClusterError, isClusterError } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
-import { responseTimeout } from "../transport/response-timeout.js";
 import type { Connection } from "../transport/transport.js";
 import { Waits } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
@@ -139,7 +138,7 @@ class InboundHandshake {
     this.connection = connection;
     this.#acceptor = acceptor;
     const { clock, options } = acceptor.context;
-    this.#timer = responseTimeout(clock, options.handshakeTimeoutMs, () => this.abandon());
+    this.#timer = scheduleTimeout(clock, options.handshakeTimeoutMs, () => this.abandon());
     connection.handle({
       onFrame: (frame) => this.#receive(frame),
       onClose: (error) => {

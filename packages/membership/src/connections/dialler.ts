@@ -1,8 +1,8 @@
 import type { Endpoint } from "@rollcall/core";
 import { ClusterError, isClusterError } from "../cluster-error.js";
 import { addressKey, type UniqueNode } from "../members/node.js";
-import { responseTimeout } from "../transport/response-timeout.js";
 import type { Connection } from "../transport/transport.js";
+import { limitWait } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
 import { type AssociationsContext, compareSettings } from "./associations-context.js";
 import {
@@ -142,8 +142,7 @@ export class Dialler {
         if (isOver) return;
         isOver = true;
         cancelHook?.();
-        timer.cancel();
-        signal.removeEventListener("abort", abort);
+        release();
         settle();
         overdue?.end();
       };
@@ -160,8 +159,7 @@ export class Dialler {
         overdue = this.#overdue.add(joins, () => giveUp(error));
         fail(error);
       };
-      const timer = responseTimeout(clock, options.handshakeTimeoutMs, timeOut);
-      signal.addEventListener("abort", abort);
+      const release = limitWait(clock, options.handshakeTimeoutMs, timeOut, signal, abort);
       // The signal may have aborted after the connection was opened.
       if (signal.aborted) return abort();
 

@@ -1,4 +1,4 @@
-import { type Clock, DeadlineTimer, type Random, type Timer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core";
 import {
   type Evidence,
   readSwimMessage,
@@ -11,31 +11,17 @@ import {
   swimPauseMs,
 } from "@rollcall/swim";
 import type { Reachability } from "../members/member.js";
+import { StartDelay, type StartDelayContext } from "./start-delay.js";
 
 /** Most pings are answered within this time, in milliseconds. */
 const ANSWERED_MS = 3;
 
-/**
- * Probing starts when no member was added for this long, in milliseconds, unless there is evidence before that. A member
- * that has just connected is alive. Processes that have just started run all code for the first time, so forming the
- * cluster has priority: if many of them share a machine, they would suspect each other, and be busy with that.
- */
-const START_DELAY_MS = 200;
-/** Nodes that joined with many others wait one to three times this long instead, so that they do not start together. */
-const START_SPREAD_MS = 600;
-/**
- * Once a member is up, probing starts within this time, even if others are still being added. Before that, no node owns
- * anything, and probing starts only when the formation has stood still for this long.
- */
-const LONGEST_START_DELAY_MS = 5_000;
 /** The least time between two reports of the missing members, in milliseconds. Each costs a pass over all members. */
 const REPORT_EVERY_MS = 50;
 
-export interface FailureDetectorContext {
+export interface FailureDetectorContext extends StartDelayContext {
   readonly selfId: string;
   readonly options: SwimOptions;
-  readonly clock: Clock;
-  readonly random: Random;
   /** Sends a message that is useless later. Without a connection, opens one, for which at most one message waits. */
   readonly send: (nodeId: string, message: SwimMessage) => void;
   /** Dials at once instead of after the backoff. */
@@ -44,10 +30,6 @@ export interface FailureDetectorContext {
   readonly renew: (nodeId: string) => void;
   /** How many bytes the connection to a member has received; undefined if that is unknown. */
   readonly received: (nodeId: string) => number | undefined;
-  /** Whether many members are joining. Further ones then arrive in batches, with long pauses between them. */
-  readonly isFilling?: () => boolean;
-  /** @internal Whether no member has been up yet. */
-  readonly isForming?: () => boolean;
   /** @internal See `SwimContext.isConnected`. */
   readonly isConnected?: (nodeId: string) => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
@@ -74,11 +56,7 @@ export class FailureDetector {
   readonly #early: ((swim: Swim, now: number) => void)[] = [];
   /** The members whose address has refused the latest connection, or has answered as another process. */
   readonly #ended = new Set<string>();
-  #startDelay: Timer | undefined;
-  /** When probing starts, and when it starts at the latest. */
-  #startAt = 0;
-  #latestStartAt: number | undefined;
-  #spreadMs: number | undefined;
+  readonly #startDelay: StartDelay;
   readonly #timer: DeadlineTimer;
   /** Whether a ping was sent since the timer was set. */
   #pinged = false;
@@ -90,6 +68,7 @@ export class FailureDetector {
 
   constructor(context: FailureDetectorContext) {
     this.#context = context;
+    this.#startDelay = new StartDelay(context, () => this.#make());
     this.#timer = new DeadlineTimer(context.clock, (now) => {
       this.#swim().wake(now);
       this.#arm();
@@ -99,7 +78,7 @@ export class FailureDetector {
 
   /** Whether this process has stood still, and the members have not been reported as missing for that yet. */
   get hasPaused(): boolean {
-    const dueAt = this.#made?.nextAt ?? (this.#startDelay === undefined ? Infinity : this.#startAt);
+    const dueAt = this.#made?.nextAt ?? this.#startDelay.dueAt;
     return !this.#stopped && this.#context.clock.now() - dueAt > swimPauseMs(this.#context.options);
   }
 
@@ -108,18 +87,7 @@ export class FailureDetector {
     if (!watched) this.#ended.delete(nodeId);
     this.#tell((swim, now) => (watched ? swim.add(nodeId, now) : swim.remove(nodeId, now)));
     if (this.#made === undefined && this.hasPaused) this.#make();
-    if (this.#made !== undefined || !watched) return;
-    const now = this.#context.clock.now();
-    const isForming = this.#context.isForming?.() === true;
-    if (!isForming) this.#latestStartAt ??= now + LONGEST_START_DELAY_MS;
-    const before = this.#startAt;
-    const isFilling = this.#context.isFilling?.() === true;
-    if (isFilling) this.#spreadMs ??= START_SPREAD_MS * (1 + 2 * this.#context.random());
-    const delayMs = isFilling || isForming ? LONGEST_START_DELAY_MS : (this.#spreadMs ?? START_DELAY_MS);
-    this.#startAt = Math.min(now + delayMs, this.#latestStartAt ?? Infinity);
-    if (this.#startDelay !== undefined && this.#startAt >= before) return;
-    this.#startDelay?.cancel();
-    this.#startDelay = this.#delayStart(now);
+    if (this.#made === undefined && watched) this.#startDelay.noteChange();
   }
 
   /** @throws Error if the value is not a detector message */
@@ -171,21 +139,13 @@ export class FailureDetector {
 
   stop(): void {
     this.#stopped = true;
-    this.#startDelay?.cancel();
+    this.#startDelay.cancel();
     this.#timer.stop();
     this.#report.stop();
   }
 
   explain(): SwimExplanation {
     return this.#swim().explain();
-  }
-
-  #delayStart(now: number): Timer {
-    return this.#context.clock.schedule(this.#startAt - now, () => {
-      const then = this.#context.clock.now();
-      if (then < this.#startAt) this.#startDelay = this.#delayStart(then);
-      else this.#make();
-    });
   }
 
   /** Answers pings before probing starts. @returns whether the message needs no state machine */
@@ -215,17 +175,17 @@ export class FailureDetector {
   }
 
   #make(): Swim {
-    this.#startDelay?.cancel();
-    const { selfId, options, clock, isConnected, random, received } = this.#context;
+    this.#startDelay.cancel();
+    const { selfId, options, clock, isConnected, ownsNothing, random, received } = this.#context;
     // Members are added with the current time. With an earlier one, the machine would see overdue timers and
     // assume a stall.
     const now = clock.now();
     const { hasPaused } = this;
     const perform = (what: SwimDirective) => this.#perform(what);
-    const swim = new Swim({ selfId, options, random, received, isConnected, now, perform });
+    const swim = new Swim({ selfId, options, random, received, isConnected, ownsNothing, now, perform });
     this.#made = swim;
     for (const tell of this.#early.splice(0)) tell(swim, now);
-    if (hasPaused) swim.paused(this.#startAt, now);
+    if (hasPaused) swim.paused(this.#startDelay.dueAt, now);
     this.#arm();
     return swim;
   }

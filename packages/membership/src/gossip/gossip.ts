@@ -72,6 +72,7 @@ export class Gossip {
    */
   #awaitsBatch = false;
   #seen: Digest;
+  #wasFilling = false;
   #rounds = 0;
   /** How often two addresses used the same node id. */
   duplicateIds = 0;
@@ -284,8 +285,11 @@ export class Gossip {
     } else {
       this.#awaitsBatch = false;
       this.#pace.release();
-      this.#trickle.reset(now);
+      // Leave out the fast rounds when the batch is up, too. All of them would go to the few contact points.
+      if (this.#wasFilling && !this.#table.isFilling) this.#trickle.postpone(now, this.#context.options.intervalMs);
+      else this.#trickle.reset(now);
     }
+    this.#wasFilling = this.#table.isFilling;
   }
 
   #push(): void {

@@ -212,6 +212,7 @@ export class ClusterShell implements Joiner, MembershipView {
       },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
       isFilling: () => table.isFilling,
+      ownsNothing: () => this.#observer() === undefined,
       isForming: () => table.lastUpNumber === 0,
       isConnected: (nodeId) => this.associations.isOpen(nodeId),
       onReachability: (nodeId, reachability) => this.core.setReachability(nodeId, reachability),

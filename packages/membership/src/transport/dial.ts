@@ -1,9 +1,8 @@
 import type { Socket } from "node:net";
-import { type Clock, type Endpoint, formatEndpoint, type Timer } from "@rollcall/core";
+import { type Clock, type Endpoint, formatEndpoint, scheduleTimeout, type Timer } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
 import { net } from "./addresses.js";
 import type { NameResolver } from "./name-resolver.js";
-import { responseTimeout } from "./response-timeout.js";
 
 export interface DialContext {
   readonly clock: Clock;
@@ -66,7 +65,7 @@ export async function dial(
         socket.destroy();
         failed(address, error);
       };
-      const limit = responseTimeout(clock, timeoutMs, () => giveUp(failure(TIMED_OUT, "no response")));
+      const limit = scheduleTimeout(clock, timeoutMs, () => giveUp(failure(TIMED_OUT, "no response")));
       connecting.set(socket, limit);
       socket.once("error", giveUp);
       // Later errors have no receiver until the connection has an owner.

@@ -1,3 +1,4 @@
+import { isUnmet, meetingShare } from "../connections/sparse-mesh.js";
 import { KIND, NO_UPDATES, STATUS } from "../messages/message.js";
 import type { SwimOptions } from "../options/options.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
@@ -68,6 +69,8 @@ export class RollCall {
   /** Marks the members as absent that have answered an earlier question, and not the open one. */
   #expiry: Timer | undefined;
   #heardAt = 0;
+  /** How many absent members have answered so far. */
+  #acks = 0;
   #sampledAt = Number.NEGATIVE_INFINITY;
   #askedAnewAt = Number.NEGATIVE_INFINITY;
   #recalledAt = Number.NEGATIVE_INFINITY;
@@ -103,7 +106,11 @@ export class RollCall {
     cancel(this.#step);
     cancel(this.#expiry);
     this.#askedAnewAt = time.now;
-    const members = [...this.#context.members].filter(({ status }) => status !== STATUS.unreachable);
+    // Spare a node that has just stalled many handshakes. Any member tells it if it was given up.
+    const asksFew = this.#context.ownsNothing?.() === true && meetingShare(this.#context) < 1;
+    const members = [...this.#context.members].filter(
+      (member) => member.status !== STATUS.unreachable && !(asksFew && isUnmet(this.#context, member)),
+    );
     for (const member of members) {
       const open = this.#open.get(member);
       const earlier = open === undefined ? [] : [...open.earlier, open];
@@ -183,6 +190,7 @@ export class RollCall {
   }
 
   #acked(member: Member, question: Question, to: "us" | "helper"): void {
+    if (this.#context.members.isAbsent(member)) this.#acks++;
     const isProof = to === "us" && question.needsAck && this.#context.time.clockNow < question.provesUntil;
     if (isProof) this.#provenUntil.set(member, Math.max(this.provenUntil(member), question.provesUntil));
     if (question === this.#open.get(member)) this.forget(member);
@@ -265,7 +273,12 @@ export class RollCall {
     const { members, options, time, timerQueue } = this.#context;
     for (const member of silent) members.setAbsent(member, true);
     if (members.absent.size === 0 || this.#followUp?.run !== undefined) return;
-    this.#followUp = timerQueue.add(time.now + options.probeIntervalMs, () => this.#follow());
+    const acks = this.#acks;
+    this.#followUp = timerQueue.add(time.now + options.probeIntervalMs, () => {
+      // Wait while many acks are still coming in. The members are slow then, and helpers and renewals would add to that.
+      if (this.#acks - acks > FEW && members.absent.size > SAMPLE) this.#markAbsent([]);
+      else this.#follow();
+    });
   }
 
   /** Asks the absent members again: first through helpers, too, and then with a suspicion. */

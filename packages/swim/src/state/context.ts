@@ -18,6 +18,8 @@ export interface Context {
   readonly received: (id: string) => number | undefined;
   /** @internal See `SwimContext.isConnected`. */
   readonly isConnected?: ((id: string) => boolean) | undefined;
+  /** @internal See `SwimContext.ownsNothing`. */
+  readonly ownsNothing?: (() => boolean) | undefined;
   readonly time: ProtocolTime;
   readonly timerQueue: TimerQueue;
   readonly health: LocalHealth;
