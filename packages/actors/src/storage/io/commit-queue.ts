@@ -1,9 +1,10 @@
-import { type Clock, describeThrown, type Timer } from "@rollcall/core";
+import { type Clock, DeadlineTimer, describeThrown, type Timer } from "@rollcall/core";
 import { blameOf } from "@rollcall/core/internal";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES } from "./batch-limits.js";
 import { isTimeout, isTransient, type Judge } from "./failed-requests.js";
 import { type Outage, patienceOf } from "./outage.js";
+import { RequestWindow } from "./request-window.js";
 import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
 /** After timeouts, the cost of a commit shrinks down to this. */
@@ -16,7 +17,7 @@ export interface CommitQueueContext {
   readonly callTimeoutMs: number;
   /**
    * From so many writes on, two commits share them. The process then prepares one while the database works on the
-   * other.
+   * other. If it is infinite, commits never overlap.
    */
   readonly splitWrites: number;
   readonly commit: (writes: readonly RecordWrite[], bytes: number) => Promise<readonly WriteResult[]>;
@@ -24,7 +25,7 @@ export interface CommitQueueContext {
 }
 
 /**
- * One or two commits are in flight; the next ones take what has gathered meanwhile. So there is no timer to tune: a
+ * One or two commits are in flight, or a few on a distant store; the next ones take what has gathered meanwhile. So a
  * lone write waits for nothing, and many writes share a commit. During an outage, no write is sent.
  */
 export class CommitQueue {
@@ -36,12 +37,14 @@ export class CommitQueue {
   #queuedAt = 0;
   /** Set while a commit is scheduled. */
   #committing: Timer | undefined;
-  readonly #inFlight = { commits: 0, writes: 0 };
+  readonly #inFlight = new RequestWindow();
+  readonly #opening: DeadlineTimer;
   #maxCost = BATCH_BYTES;
   #isStopped = false;
 
   constructor(context: CommitQueueContext) {
     this.#context = context;
+    this.#opening = new DeadlineTimer(context.clock, () => this.#commitSoon());
   }
 
   /** The writer is asked for its write when the next commit begins. */
@@ -54,6 +57,7 @@ export class CommitQueue {
   stop(): void {
     this.#isStopped = true;
     this.#committing?.cancel();
+    this.#opening.stop();
     this.#writers.clear();
   }
 
@@ -159,15 +163,21 @@ export class CommitQueue {
   }
 
   #mayCommit(): boolean {
-    const { commits, writes } = this.#inFlight;
-    const hasRoom = commits === 0 || (commits === 1 && writes + this.#writers.size >= this.#context.splitWrites);
-    return hasRoom && this.#writers.size > 0 && !this.#isStopped;
+    const { clock, splitWrites } = this.#context;
+    const { entries, requests } = this.#inFlight;
+    if (this.#writers.size === 0 || this.#isStopped) return false;
+    if (requests === 0 || (requests === 1 && entries + this.#writers.size >= splitWrites)) return true;
+    if (splitWrites === Infinity || this.#maxCost < BATCH_BYTES) return false;
+    const now = clock.now();
+    const opensAt = this.#inFlight.opensAt(this.#writers.size, now);
+    if (opensAt > now) this.#opening.ringBy(opensAt);
+    return opensAt <= now;
   }
 
   async #commit(): Promise<void> {
     const writes: TakenWrite[] = [];
     const inFlight = this.#inFlight;
-    const all = inFlight.writes + this.#writers.size;
+    const all = inFlight.entries + this.#writers.size;
     const most = Math.min(all < this.#context.splitWrites ? all : all / 2, BATCH_ENTRIES);
     let cost = 0;
     for (const writer of this.#writers) {
@@ -179,11 +189,9 @@ export class CommitQueue {
     }
     if (writes.length === 0) return;
     this.#queuedAt = this.#context.clock.now();
-    inFlight.commits++;
-    inFlight.writes += writes.length;
+    const request = inFlight.sent(writes.length, this.#queuedAt);
     await this.send(writes);
-    inFlight.commits--;
-    inFlight.writes -= writes.length;
+    inFlight.ended(request, this.#context.clock.now());
     this.#commitSoon();
   }
 

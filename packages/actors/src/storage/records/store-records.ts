@@ -94,7 +94,7 @@ export class StoreRecords implements TypeRecords {
     this.#session.remove(this.#owner);
   }
 
-  async #lockAndLoad<Found>(shard: number, load: () => Promise<Found>) {
+  async #lockAndLoad<Found extends StoredRecord>(shard: number, load: () => Promise<Found>) {
     try {
       return await this.#session.open(this.#owner, shard, load);
     } finally {

@@ -3,6 +3,7 @@ import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../../../kernel/index.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 import type { IdentityProbes } from "./identity-probes.js";
+import { Preparation, type PreparationContext } from "./preparation.js";
 import {
   afterReplacements,
   choose,
@@ -25,7 +26,7 @@ const WAIT_MS = 2_000;
 const RETRY_MS = 1_000;
 const PROVE_EVERY_MS = 5_000;
 
-export interface StoreAgreementContext {
+export interface StoreAgreementContext extends PreparationContext {
   readonly services: ActorServices;
   readonly requests: StoreQueue;
   readonly probes: IdentityProbes;
@@ -46,6 +47,7 @@ export class StoreAgreement {
   isAgreed = false;
   readonly #context: StoreAgreementContext;
   readonly #timer: DeadlineTimer;
+  readonly #preparation: Preparation;
   #own: Tag | undefined;
   /** The database of the cluster. Once an actor has loaded somewhere, it stays until its hosts find it replaced. */
   #expected: Tag | undefined;
@@ -64,6 +66,7 @@ export class StoreAgreement {
   constructor(context: StoreAgreementContext) {
     const { services, owner } = context;
     this.#context = context;
+    this.#preparation = new Preparation(context, services.node.clock.now());
     this.#timer = new DeadlineTimer(services.node.clock, (now) => this.#review(now));
     services.onAdvertised(offersKey(owner), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
@@ -106,7 +109,10 @@ export class StoreAgreement {
       this.#endWaiting("this node no longer hosts it");
       return;
     }
+    if (this.#lastAttempt === "failed" || refusal !== undefined) this.#preparation.end();
     if (id === undefined) {
+      const offers = [...services.advertised(offersKey(owner)).values()];
+      if (offers.some((text) => parseOffer(text).kind === "used")) this.#preparation.needed();
       if (this.#lastAttempt === "failed") this.#advertise(undefined);
       this.#attempt(now, RETRY_MS, () => this.#sign());
       return;
@@ -139,6 +145,8 @@ export class StoreAgreement {
     // Stand aside only if another host can take the keys. Without another host, callers would wait in vain, and not
     // learn why.
     this.#standAside(this.problem !== undefined && user !== undefined);
+    if (this.problem !== undefined) this.#preparation.end();
+    else if (this.#own === tag) this.#preparation.identified(now);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
     else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });

@@ -1,0 +1,50 @@
+import { detached } from "@rollcall/core";
+
+/** If the first requests have taken this long, the tenure begins ahead of the first call, too. In milliseconds. */
+const SLOW_MS = 500;
+
+export interface PreparationContext {
+  /** @internal Called when the node begins or ceases to leave the keys to the hosts that use the store. */
+  readonly onPreparing: (isPreparing: boolean) => void;
+  /** @internal */
+  readonly beginTenure: () => Promise<unknown>;
+}
+
+/**
+ * Keeps the keys of a type on their hosts until a new host can load them. Its first load needs about ten requests in a
+ * row: for the identity of the store, the proof and the tenure. On a slow store, calls cannot wait for so long.
+ */
+export class Preparation {
+  readonly #context: PreparationContext;
+  readonly #begunAt: number;
+  #phase: "unneeded" | "identity" | "tenure" | "over" = "unneeded";
+
+  constructor(context: PreparationContext, now: number) {
+    this.#context = context;
+    this.#begunAt = now;
+  }
+
+  /** Another host has loaded an actor. */
+  needed(): void {
+    if (this.#phase !== "unneeded") return;
+    this.#phase = "identity";
+    this.#context.onPreparing(true);
+  }
+
+  /** The store is known to be that of the other hosts. */
+  identified(now: number): void {
+    if (this.#phase === "tenure") return;
+    if (this.#phase === "identity" && now >= this.#begunAt + SLOW_MS) {
+      this.#phase = "tenure";
+      // `StoreQueue` has logged and counted the error.
+      detached(this.#context.beginTenure).then(this.end, this.end);
+    } else this.end();
+  }
+
+  /** Also for a failure, after which the rules for an unavailable or a wrong store apply. */
+  readonly end = (): void => {
+    const wasPreparing = this.#phase === "identity" || this.#phase === "tenure";
+    this.#phase = "over";
+    if (wasPreparing) this.#context.onPreparing(false);
+  };
+}
