@@ -164,8 +164,10 @@ export function storeOn(
       const skipped = new Error("A record was rejected without an error");
       throw Object.assign(toPostgresError(skipped, server), { isRejected: true });
     },
-    read: async (ids, request) =>
-      (await transact(request, readQuery(tables, ids, request.maxBytes, !acceptsReplica))).rows.map(recordOf),
+    async read(ids, request) {
+      const needsPrimary = !acceptsReplica && !request.acceptsReplica;
+      return (await transact(request, readQuery(tables, ids, request.maxBytes, needsPrimary))).rows.map(recordOf);
+    },
     async commit(writes, request) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
       // But it could still create a record that has been removed by then.

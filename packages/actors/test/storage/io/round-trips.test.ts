@@ -1,5 +1,5 @@
 import { sleep } from "@rollcall/core";
-import type { Store } from "@rollcall/core/store";
+import type { Store, StoreRequest } from "@rollcall/core/store";
 import { rendezvous } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { codeOf } from "../../support/misbehaving-world.js";
@@ -16,10 +16,11 @@ class DistantWorld extends StoredWorld {
   override wrap: StoredWorld["wrap"] = (store) => {
     const node = this.#nodes++;
     const delayed =
-      <Args extends unknown[], Result>(send: (...args: Args) => Promise<Result>) =>
-      async (...args: Args) => {
-        await sleep(this.clock, this.tripMs(node) / 2);
-        return await send(...args).finally(() => sleep(this.clock, this.tripMs(node) / 2));
+      <Input, Result>(send: (input: Input, request?: StoreRequest) => Promise<Result>) =>
+      async (input: Input, request?: StoreRequest) => {
+        const travel = () => sleep(this.clock, this.tripMs(node) / 2, request?.signal);
+        await travel();
+        return await send(input, request).finally(travel);
       };
     const { claim, commit, peek, read } = store as Required<Store>;
     return { ...store, claim: delayed(claim), commit: delayed(commit), peek: delayed(peek), read: delayed(read) };
