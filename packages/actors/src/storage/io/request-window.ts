@@ -28,9 +28,14 @@ export class RequestWindow {
   readonly #open: WindowedRequest[] = [];
   /** The duration of the last request that had none ahead of it. */
   #latencyMs: number | undefined;
+  readonly #most: number;
   #limit = LIMIT.first;
   #endedAt = -Infinity;
   #restUntil = -Infinity;
+
+  constructor(most = LIMIT.most) {
+    this.#most = most;
+  }
 
   get requests(): number {
     return this.#open.length;
@@ -67,7 +72,7 @@ export class RequestWindow {
     } else if (now >= this.#restUntil) {
       // Two responses in short succession show that the store has worked on both requests at once.
       const wasParallel = !request.isFirst && now - this.#endedAt <= ms / 2;
-      this.#limit = wasParallel ? LIMIT.most : Math.max(this.#limit, LIMIT.first);
+      this.#limit = wasParallel ? this.#most : Math.max(this.#limit, LIMIT.first);
     }
     this.#endedAt = now;
     this.#open.splice(this.#open.indexOf(request), 1);

@@ -26,6 +26,8 @@ import type { Term } from "./term.js";
 const AGAIN_MS = { first: 10, most: 250 };
 /** After timeouts, an attempt shrinks down to so many locks. Each attempt may have so many more than the last one. */
 const LEAST_AT_ONCE = 64;
+/** The most attempts of one lane at a time. A store may have only a few connections for both locks and renewals. */
+const OVERLAPPING = 2;
 
 export interface ShardLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
@@ -89,7 +91,8 @@ export class ShardLocks {
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
     if (onWrite !== undefined) lock.onWrite(onWrite);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now(), this.#context.types());
+    if (isMiss && !this.#context.mayHaveRival())
+      this.#ahead.missed(owner, this.#now(), this.#context.types(), this.#context.tenure.latencyMs);
     this.users++;
     try {
       return await entering;
@@ -217,7 +220,7 @@ export class ShardLocks {
   }
 
   #windowOf(lane: Lane): RequestWindow {
-    if (!this.#windows.has(lane)) this.#windows.set(lane, new RequestWindow());
+    if (!this.#windows.has(lane)) this.#windows.set(lane, new RequestWindow(OVERLAPPING));
     return this.#windows.get(lane) as RequestWindow;
   }
 
