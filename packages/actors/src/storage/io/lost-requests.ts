@@ -32,7 +32,8 @@ export class LostRequests {
   #probedAt = -Infinity;
   /** Requests from before this time may have met an outage. */
   #silentAt = -Infinity;
-  #slowest = { ms: 0, at: -Infinity };
+  /** Until its first response, the store counts as slow: the first requests open their connections. */
+  #slowest = { ms: LATE_MS, at: Infinity };
 
   constructor(clock: Clock, probe: (signal: AbortSignal) => Promise<unknown>) {
     this.#clock = clock;
@@ -54,6 +55,7 @@ export class LostRequests {
     const at = this.#clock.now();
     const ms = at - request.sentAt;
     this.#forget(request);
+    if (hasSucceeded && this.#slowest.at === Infinity) this.#slowest = { ms: 0, at };
     if (hasSucceeded && 2 * ms > Math.max(LATE_MS, this.#slowestMs(at))) this.#slowest = { ms, at };
   }
 

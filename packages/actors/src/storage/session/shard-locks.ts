@@ -213,7 +213,13 @@ export class ShardLocks {
       if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
-    for (const [lane, locks] of Map.groupBy(due, (lock) => lock.lane)) {
+    // Let actors join an attempt that locks ahead if their own lane is full, and would begin later.
+    const joinsAhead =
+      this.#windowOf("acquire").requests >= OVERLAPPING &&
+      this.#windowOf("acquire ahead").requests === 0 &&
+      due.some(({ lane }) => lane === "acquire ahead");
+    const laneOf = ({ lane }: ShardLock) => (joinsAhead && lane === "acquire" ? "acquire ahead" : lane);
+    for (const [lane, locks] of Map.groupBy(due, laneOf)) {
       if (lane === undefined) for (const lock of locks) this.#dueAt.delete(lock);
       else if (this.#mayBegin(lane, locks.length, now)) this.#begin(lane, locks.slice(0, this.#atOnce), now);
     }

@@ -29,6 +29,9 @@ const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 /** A store counts as slow if renewals take this long, in milliseconds. */
 const SLOW_MS = 500;
 
+/** The number of reads at a time that make a store open its connections, and how often they are sent. */
+const WARM_UP = { reads: 5, rounds: 2 };
+
 const CORDONED = "this node has given its keys to other nodes";
 
 /** The part of {@link Witnesses} that a session uses. */
@@ -72,6 +75,7 @@ export class StoreSession {
   readonly #shards: Records<ShardRecord>;
   readonly #suffix: string;
   readonly #hasAccessRecord: boolean;
+  #warming: Promise<unknown> | undefined;
   #hasStarved = false;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
@@ -194,10 +198,7 @@ export class StoreSession {
       owner: owner.name,
       onAside,
       onPreparing: (isPreparing) => owner.host?.setPreparing?.(isPreparing),
-      beginTenure: () => {
-        this.tenure.probe(UNUSED_MS);
-        return this.tenure.trusted();
-      },
+      warmUp: () => this.#warmUp(owner),
       hasAccessRecord: this.#hasAccessRecord,
     });
     this.tenants.add(owner);
@@ -380,6 +381,18 @@ export class StoreSession {
     this.#absent.stop();
     this.holds.stop();
     this.tenure.stop();
+  }
+
+  /** Begins the tenure, and lets the store open connections. A login takes several round trips. */
+  #warmUp({ name }: LockOwner): Promise<unknown> {
+    const ids = [{ collection: `${this.#node.self.system}/${name}`, key: "~" }];
+    const read = async () => {
+      for (let round = 0; round < WARM_UP.rounds; round++)
+        await this.requests.ask(async (store, request) => await store.peek?.(ids, request));
+    };
+    this.tenure.probe(UNUSED_MS);
+    this.#warming ??= Promise.allSettled(Array.from({ length: WARM_UP.reads }, read));
+    return Promise.all([this.tenure.trusted(), this.#warming]);
   }
 
   #mismatch(): string | undefined {

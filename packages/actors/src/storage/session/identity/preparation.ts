@@ -6,8 +6,8 @@ const SLOW_MS = 500;
 export interface PreparationContext {
   /** @internal Called when the node begins or ceases to leave the keys to the hosts that use the store. */
   readonly onPreparing: (isPreparing: boolean) => void;
-  /** @internal */
-  readonly beginTenure: () => Promise<unknown>;
+  /** @internal Begins the tenure, and opens connections. */
+  readonly warmUp: () => Promise<unknown>;
 }
 
 /**
@@ -37,7 +37,7 @@ export class Preparation {
     if (this.#phase === "identity" && now >= this.#begunAt + SLOW_MS) {
       this.#phase = "tenure";
       // `StoreQueue` has logged and counted the error.
-      detached(this.#context.beginTenure).then(this.end, this.end);
+      detached(this.#context.warmUp).then(this.end, this.end);
     } else this.end();
   }
 
