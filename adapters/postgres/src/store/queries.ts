@@ -60,7 +60,7 @@ export function alarmsLockedQuery({ alarms, states }: StoreTables): Query {
 /** Rows: `place` in `ids` and `state`, of the records that exist. */
 export function peekQuery({ states }: StoreTables, ids: readonly RecordId[]): Query {
   const text = `SELECT place, state FROM ${recordset(1, "place text")} JOIN ${states} AS stored ON ${SAME_ID}`;
-  return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true, prepared: [text], ids };
+  return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true, ids };
 }
 
 /** Rows: `key` and `time`. */

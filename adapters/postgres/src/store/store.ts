@@ -185,7 +185,9 @@ export function storeOn(
     collections: async (request) => (await list(request, collectionsQuery(tables))).map(({ name }) => name as string),
     async peek(ids, request) {
       const states = ids.map((): string | null => null);
-      const { rows } = await transact(request, peekQuery(tables, ids));
+      const query = peekQuery(tables, ids);
+      // A new host peeks at actors to open its connections. The first kept plan of each takes a further round trip.
+      const { rows } = await transact(request, ids.every(isOfNodes) ? query : { ...query, prepared: [query.text] });
       for (const { place, state } of rows) states[Number(place)] = state as string | null;
       return states;
     },

@@ -2,6 +2,8 @@ import { detached } from "@rollcall/core";
 
 /** If the first requests have taken this long, the tenure begins ahead of the first call, too. In milliseconds. */
 const SLOW_MS = 500;
+/** So many failed attempts end the preparation. The first request includes a login, and can time out on a slow store. */
+const MAX_FAILURES = 3;
 
 export interface PreparationContext {
   /** @internal Called when the node begins or ceases to leave the keys to the hosts that use the store. */
@@ -17,6 +19,7 @@ export interface PreparationContext {
 export class Preparation {
   readonly #context: PreparationContext;
   readonly #begunAt: number;
+  #failures = 0;
   #phase: "unneeded" | "identity" | "tenure" | "over" = "unneeded";
 
   constructor(context: PreparationContext, now: number) {
@@ -39,6 +42,10 @@ export class Preparation {
       // `StoreQueue` has logged and counted the error.
       detached(this.#context.warmUp).then(this.end, this.end);
     } else this.end();
+  }
+
+  failed(): void {
+    if (++this.#failures >= MAX_FAILURES) this.end();
   }
 
   /** Also for a failure, after which the rules for an unavailable or a wrong store apply. */

@@ -109,7 +109,7 @@ export class StoreAgreement {
       this.#endWaiting("this node no longer hosts it");
       return;
     }
-    if (this.#lastAttempt === "failed" || refusal !== undefined) this.#preparation.end();
+    if (refusal !== undefined) this.#preparation.end();
     if (id === undefined) {
       const offers = [...services.advertised(offersKey(owner)).values()];
       if (offers.some((text) => parseOffer(text).kind === "used")) this.#preparation.needed();
@@ -191,6 +191,7 @@ export class StoreAgreement {
     }
     this.#lastAttempt = "running";
     const end = (hasFailed: boolean) => {
+      if (hasFailed) this.#preparation.failed();
       const isDone = !hasFailed && this.problem === undefined;
       this.#lastAttempt = hasFailed ? "failed" : "succeeded";
       this.#nextAttemptAt = isDone ? now : now + everyMs;
