@@ -181,7 +181,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   outlasts(why: string): boolean {
     const { cell } = this;
     if (!(this.hasTasks || this.isOutlasting) || !this.isRefused || this.failure !== undefined) return false;
-    if (cell.isStopping || cell.isInProgress || this.permit.state() === "lost") return false;
+    if (cell.isStopping || cell.isInProgress || this.permit.isOverdue) return false;
     if (this.queried === undefined && cell.waiting > 0) return false;
     this.isOutlasting = true;
     this.failResponses(why);
