@@ -104,6 +104,19 @@ it.each([
   expect((await world.clock.settle(Promise.all(failures))).flat()).toEqual([]);
 });
 
+it("a host that joins after it has checked a slow store begins its tenure before it gets keys", async () => {
+  await using world = new DistantWorld();
+  const [old] = await world.serving(1, ["moved"]);
+  const system = await world.start();
+  world.host(system);
+  await world.clock.advance(4_000);
+  const trips = new Promise((resolve) => {
+    world.onStop = resolve;
+  }).then(() => world.trips(old, "moved"));
+  await world.join([system], old.system);
+  expect(await world.outcome(trips)).toBe(3);
+});
+
 it("64 callers share their commits on a near store", async () => {
   await using world = new DistantWorld();
   world.tripMs = () => 4;

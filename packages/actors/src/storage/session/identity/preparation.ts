@@ -35,9 +35,11 @@ export class Preparation {
   }
 
   /** The store is known to be that of the other hosts. */
-  identified(now: number): void {
-    if (this.#phase === "tenure") return;
-    if (this.#phase === "identity" && now >= this.#begunAt + SLOW_MS) {
+  identified(now: number, isAlone: boolean): void {
+    const isSlow = now >= this.#begunAt + SLOW_MS;
+    // A slow database also delays the join, so the other hosts may still be unknown.
+    if (this.#phase === "tenure" || (this.#phase === "unneeded" && isSlow && isAlone)) return;
+    if (this.#phase === "identity" && isSlow) {
       this.#phase = "tenure";
       // `StoreQueue` has logged and counted the error.
       detached(this.#context.warmUp).then(this.end, this.end);

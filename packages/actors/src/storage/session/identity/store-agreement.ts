@@ -110,16 +110,15 @@ export class StoreAgreement {
       return;
     }
     if (refusal !== undefined) this.#preparation.end();
+    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
+    const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
+    if (!this.isAgreed && [...others.values()].some(({ kind }) => kind === "used")) this.#preparation.needed();
     if (id === undefined) {
-      const offers = [...services.advertised(offersKey(owner)).values()];
-      if (offers.some((text) => parseOffer(text).kind === "used")) this.#preparation.needed();
       if (this.#lastAttempt === "failed") this.#advertise(undefined);
       this.#attempt(now, RETRY_MS, () => this.#sign());
       return;
     }
     if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, self.id);
-    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
-    const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
     if (refusal !== undefined && this.problem === undefined) {
       this.#withdraw(this.#own, [...others.values()], refusal);
       this.#verify(now);
@@ -146,7 +145,7 @@ export class StoreAgreement {
     // learn why.
     this.#standAside(this.problem !== undefined && user !== undefined);
     if (this.problem !== undefined) this.#preparation.end();
-    else if (this.#own === tag) this.#preparation.identified(now);
+    else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
     else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
