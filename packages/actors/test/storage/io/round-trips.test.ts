@@ -107,7 +107,11 @@ it.each([
 it("a host that joins after it has checked a slow store begins its tenure before it gets keys", async () => {
   await using world = new DistantWorld();
   const [old] = await world.serving(1, ["moved"]);
-  const system = await world.start();
+  const system = await world.start({
+    configure(settings) {
+      settings.leadership.minimumMembers = 2;
+    },
+  });
   world.host(system);
   await world.clock.advance(4_000);
   const trips = new Promise((resolve) => {
