@@ -43,6 +43,7 @@ export default {
         "integration/tools/fuzz/{targets,toys}/*.ts",
         "integration/tools/fuzz/lib/work.ts",
         "integration/bench/*/{node,*-node}.ts",
+        "integration/bench/quiet/programs/*.js",
         "integration/bench/lib/child-main.ts",
         "integration/**/programs/*.{ts,mts}",
       ],

@@ -1,5 +1,6 @@
 /** Each function starts a candidate in this process, and returns its port. The paths are `<operation>/<key>`. */
 import { randomBytes, randomInt, randomUUID } from "node:crypto";
+import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { type EntityType, entities } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
@@ -44,16 +45,21 @@ class Room extends DistributedActor.with("add", "append", "note", "fill", "keep"
   }
 }
 
+let system: ClusterSystem;
 let rooms: EntityType<Room>;
 
 export async function rollcall(url: string): Promise<number> {
-  const system = await joinNode([], (settings) => {
+  system = await joinNode([], (settings) => {
     settings.leadership.minimumMembers = 1;
     // Each restart of an entity is a warning.
     settings.logger = { debug() {}, info() {}, warn() {}, error: console.error };
   });
   rooms = entities(system).host("room", { actor: Room, store: postgresStore({ url }) });
   return serve((path) => call(...(path.split("/") as [Write, string])));
+}
+
+export async function shutDown(): Promise<void> {
+  await system.shutdown();
 }
 
 export type Write = "add" | "once";
@@ -91,9 +97,9 @@ export async function start(key: string, hasKey: boolean): Promise<number> {
 
 export async function plainPg(url: string): Promise<number> {
   const pool = new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 });
-  await pool.query(`CREATE TABLE counters (key text PRIMARY KEY, count integer NOT NULL);
-    CREATE TABLE messages (key text, id bigserial, text text, PRIMARY KEY (key, id));
-    CREATE TABLE receipts (key text, id uuid, count integer, PRIMARY KEY (key, id))`);
+  await pool.query(`CREATE TABLE IF NOT EXISTS counters (key text PRIMARY KEY, count integer NOT NULL);
+    CREATE TABLE IF NOT EXISTS messages (key text, id bigserial, text text, PRIMARY KEY (key, id));
+    CREATE TABLE IF NOT EXISTS receipts (key text, id uuid, count integer, PRIMARY KEY (key, id))`);
   const add =
     "INSERT INTO counters VALUES ($1, 1) ON CONFLICT (key) DO UPDATE SET count = counters.count + 1 RETURNING count";
   const statements = {

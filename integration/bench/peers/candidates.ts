@@ -21,12 +21,9 @@ export async function startCandidates(processes: Processes, url: string, withPee
   };
   if (!withPeers) return ports;
   installPeers();
-  const effect = processes.fork<{ start(url: string, runnerPort: number): number }>(
-    new URL("project/effect-cluster.ts", import.meta.url),
-  );
   return {
     ...ports,
-    "Effect's cluster": await effect.call.start(url, await freePort()),
+    "Effect's cluster": await startEffect(processes, url),
     "Durable Objects": await startWorkerd(processes),
   };
 }
@@ -36,9 +33,17 @@ export function installPeers(): void {
   execFileSync("npm", install, { stdio: "inherit" });
 }
 
-export async function startWorkerd({ servers }: Processes): Promise<number> {
+export async function startEffect(processes: Processes, url: string): Promise<number> {
+  const effect = processes.fork<{ start(url: string, runnerPort: number): number }>(
+    new URL("project/effect-cluster.ts", import.meta.url),
+  );
+  return effect.call.start(url, await freePort());
+}
+
+/** @param disk a folder for the objects that outlasts the process. Default: a temporary one */
+export async function startWorkerd({ servers }: Processes, disk?: string): Promise<number> {
   const program: string = createRequire(join(PROJECT, "package.json"))("workerd").default;
-  const folder = await mkdtemp(join(tmpdir(), "rollcall-workerd-"));
+  const folder = disk ?? (await mkdtemp(join(tmpdir(), "rollcall-workerd-")));
   const flags = ["serve", "workerd.capnp", `--directory-path=disk=${folder}`, "--control-fd=3"];
   const child = spawn(program, flags, { cwd: PROJECT, stdio: ["ignore", "ignore", "inherit", "pipe"] });
   const exited = once(child, "exit");
@@ -46,7 +51,7 @@ export async function startWorkerd({ servers }: Processes): Promise<number> {
   servers.defer(async () => {
     child.kill("SIGKILL");
     await exited;
-    await rm(folder, { recursive: true });
+    if (disk === undefined) await rm(folder, { recursive: true });
   });
   for await (const event of child.stdio[3] as Readable) return JSON.parse(String(event)).port;
   throw new Error("workerd has ended before it listened.");

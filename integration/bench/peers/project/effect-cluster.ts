@@ -1,5 +1,6 @@
 /** Effect's entities have no stored state, so each call sends one statement. Messages are not persisted. */
 
+import { randomBytes } from "node:crypto";
 import { NodeClusterSocket } from "@effect/platform-node";
 import { PgClient } from "@effect/sql-pg";
 import { Effect, Layer, ManagedRuntime, Option, Redacted, Schema } from "effect";
@@ -7,7 +8,10 @@ import { Entity, RunnerAddress } from "effect/cluster";
 import { Rpc } from "effect/rpc";
 import { serve } from "../serve.ts";
 
-const Counter = Entity.make("Counter", [Rpc.make("add", { success: Schema.Number })]);
+const Counter = Entity.make("Counter", [
+  Rpc.make("add", { success: Schema.Number }),
+  Rpc.make("append", { success: Schema.Number }),
+]);
 
 const counters = Counter.toLayer(
   Effect.gen(function* () {
@@ -15,7 +19,16 @@ const counters = Counter.toLayer(
     const { entityId } = yield* Entity.CurrentAddress;
     const statement = sql<{ count: number }>`INSERT INTO effect_counters VALUES (${entityId}, 1)
       ON CONFLICT (key) DO UPDATE SET count = effect_counters.count + 1 RETURNING count`;
-    return { add: () => Effect.orDie(Effect.map(statement, (rows) => Number(rows[0]?.count))) };
+    return {
+      add: () => Effect.orDie(Effect.map(statement, (rows) => Number(rows[0]?.count))),
+      append: () =>
+        Effect.orDie(
+          Effect.as(
+            sql`INSERT INTO effect_messages (key, text) VALUES (${entityId}, ${randomBytes(500).toString("hex")})`,
+            1,
+          ),
+        ),
+    };
   }),
 );
 
@@ -32,9 +45,15 @@ export async function start(url: string, runnerPort: number): Promise<number> {
   );
   const sql = await runtime.runPromise(PgClient.PgClient);
   await runtime.runPromise(sql`CREATE TABLE effect_counters (key text PRIMARY KEY, count integer NOT NULL)`);
+  await runtime.runPromise(
+    sql`CREATE TABLE effect_messages (key text, id bigserial, text text, PRIMARY KEY (key, id))`,
+  );
   const clientOf = await runtime.runPromise(Counter.client);
-  const add = (key: string) => runtime.runPromise(clientOf(key).add());
+  const call = (path: string) => {
+    const [key, operation = "add"] = path.split("/").reverse() as [string, ("add" | "append")?];
+    return runtime.runPromise(clientOf(key)[operation]());
+  };
   // Waits until the runner has its shards.
-  await add("ready");
-  return serve(add);
+  await call("ready");
+  return serve(call);
 }

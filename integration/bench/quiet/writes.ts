@@ -1,0 +1,50 @@
+import { Processes } from "../lib/processes.ts";
+import { inTurns } from "../lib/rounds.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import { installPeers, startEffect, startWorkerd } from "../peers/candidates.ts";
+import { write } from "../peers/workloads.ts";
+import { forkService } from "./services.ts";
+import { printTimes, TURN, timeCalls } from "./turns.ts";
+
+interface Write {
+  readonly name: "append" | "new" | "running";
+  readonly title: string;
+  readonly peers: readonly ("Effect" | "workerd")[];
+  /** The limit for the speed of Rollcall, as a multiple of each peer's. */
+  readonly least: number;
+  readonly path: () => string;
+}
+
+let made = 0;
+
+export const WRITES: readonly Write[] = [
+  {
+    name: "running",
+    title: "write to a running key",
+    peers: ["Effect", "workerd"],
+    least: 1.1,
+    path: () => `add/running-${made++ % TURN.calls}`,
+  },
+  { name: "append", title: "append of 1 kB", peers: ["Effect"], least: 1, path: () => "append/room" },
+  { name: "new", title: "first write of a new key", peers: ["Effect"], least: 0.9, path: () => `add/new-${made++}` },
+];
+
+/** Measures durable writes behind HTTP. The floor is one statement of `pg`. */
+export async function measureWrites(url: string, writes: readonly Write[], rounds: number, earlier: number) {
+  installPeers();
+  await using processes = new Processes();
+  const ports = {
+    pg: await forkService(processes, "pg").plainPg(url),
+    Rollcall: await forkService(processes, "Rollcall").rollcall(url),
+    Effect: await startEffect(processes, url),
+    workerd: await startWorkerd(processes),
+  };
+  for (const { least, path, peers, title } of writes) {
+    const candidates = Object.fromEntries((["pg", "Rollcall", ...peers] as const).map((name) => [name, ports[name]]));
+    const measure = (port: number, round: number) =>
+      timeCalls(round < 0 ? { calls: earlier, everyMs: 0 } : TURN, () => write(port, path()));
+    const { median } = printTimes(title, await inTurns(candidates, rounds, measure, 1));
+    for (const peer of peers)
+      verdicts.atLeast(`${title}, against ${peer}`, median(peer) / median("Rollcall"), least, "×");
+  }
+}
