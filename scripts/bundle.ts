@@ -1,7 +1,7 @@
 /**
- * Bundles each package that every node loads into few files, because loading a module costs more than running it; see
- * docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes the page of
- * `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
+ * Bundles each package that every node loads, and each backend for a server, into few files, because loading a module
+ * costs more than running it; see docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes
+ * the page of `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,9 +10,10 @@ import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
 import { entryPoints, REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
-const PACKAGES: ReadonlySet<string> = new Set(
-  ["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
-);
+const PACKAGES: ReadonlySet<string> = new Set([
+  ...["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
+  ...["consul", "etcd", "kubernetes", "mongodb", "mysql", "postgres"].map((name) => `adapters/${name}`),
+]);
 
 /** The parts of core that a discovery does not run. Every adapter installs core, and source maps are half of its size. */
 const UNMAPPED = /^src\/(lease|store|traffic|url)\//;
