@@ -1,5 +1,5 @@
 import { exponentialBackoff } from "@rollcall/core";
-import { inMemoryLease, type Lease } from "@rollcall/core/lease";
+import { defineLease, inMemoryLease, type Lease, nextToken } from "@rollcall/core/lease";
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../testkit/src/virtual-clock.js";
 import { KeptLease } from "../src/lease/kept-lease.js";
@@ -45,4 +45,25 @@ it("a lease that is lost before it arrives is released and requested again", asy
   await clock.advance(2_000);
   expect([kept.standing.state, released]).toEqual(["held", ["lost"]]);
   await clock.settle(kept.stop());
+});
+
+it("a decision gets its lease before the clock has passed the token, for which the program waits", async () => {
+  const clock = new VirtualClock();
+  const timeMs = Date.UTC(2030, 0);
+  await using lease = defineLease({
+    name: "calendar",
+    clock,
+    take: async (key) => ({ token: nextToken(timeMs), timeMs, handle: key }),
+    renew: async () => true,
+    give: async () => {},
+  });
+  const order: string[] = [];
+  const retry = exponentialBackoff({ initialMs: 100, maxMs: 1_000 });
+  const kept = new KeptLease({ lease, key: "first", owner: "a", clock, random: () => 0.5, logger: quietLogger, retry });
+  kept.onChange = () => order.push(kept.standing.state);
+  const acquired = lease.acquire("billing", { owner: "a" }).then(() => order.push("program"));
+  kept.want(true);
+  await acquired;
+  expect(order).toEqual(["held", "program"]);
+  await kept.stop();
 });

@@ -58,7 +58,8 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle, unknown>
   const requireKey = (key: string) =>
     requireOption(name, "key", typeof key === "string" && key !== "", "a string that is not empty");
 
-  const acquire = async (key: string, { isAdvisory, owner, signal: parent }: AcquireRequest = { owner: "" }) => {
+  const acquire = async (key: string, request: AcquireRequest = { owner: "" }) => {
+    const { ignoresToken, isAdvisory, owner, signal: parent } = request;
     requireKey(key);
     requireOption(name, "owner", typeof owner === "string" && owner !== "", "a string that is not empty");
     const { signal, close } = sessions.open(parent);
@@ -85,7 +86,7 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle, unknown>
       const lease = taken && keep({ ...taken, key, owner, startedAt });
       if (!lease) return undefined;
       unused.delete(taken.handle);
-      if (taken.timeMs !== undefined) {
+      if (taken.timeMs !== undefined && !ignoresToken) {
         // The calendar of a registry goes on while the clock of a test stands still.
         await sleep(systemClock, timeToPass(taken.token, taken.timeMs), signal);
         if (signal.aborted) void lease.release();

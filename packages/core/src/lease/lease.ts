@@ -31,6 +31,8 @@ export interface AcquireRequest {
   readonly signal?: AbortSignal | undefined;
   /** @internal See `TakeRequest.isAdvisory`. */
   readonly isAdvisory?: boolean | undefined;
+  /** @internal Set if no owner of the key fences with its token. `acquire` then skips the wait of `Taken.timeMs`. */
+  readonly ignoresToken?: boolean | undefined;
 }
 
 /** A key that this process holds. It is renewed until `release`. */

@@ -140,7 +140,8 @@ export class KeptLease implements DecidingLease {
 
   #acquire(owner: string, signal: AbortSignal): Promise<HeldLease | undefined> {
     const { isAdvisory } = this;
-    return guardedAcquire(this.#context, this.key, { owner, signal, ...(isAdvisory && { isAdvisory }) });
+    const request = { owner, signal, ignoresToken: true, ...(isAdvisory && { isAdvisory }) };
+    return guardedAcquire(this.#context, this.key, request);
   }
 
   /** Resolves when one of the signals aborts, after `ms`, or when it is woken. */
