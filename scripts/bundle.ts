@@ -42,7 +42,11 @@ for (const pkg of workspacePackages()) {
     logLevel: "warning",
     plugins: [bundled()],
   });
-  for (const file of Object.keys(metafile.outputs)) if (file.endsWith(".js")) restoreClassNames(join(folder, file));
+  for (const file of Object.keys(metafile.outputs)) {
+    if (!file.endsWith(".js")) continue;
+    const path = join(folder, file);
+    writeFileSync(path, withAsciiDocstrings(withClassNames(readFileSync(path, "utf8"))));
+  }
   for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
     // Plugins cannot use the internal entry point.
     const isUnmapped = file === "dist/internal.js" || Object.keys(inputs).every((source) => UNMAPPED.test(source));
@@ -57,10 +61,14 @@ await buildSqliteThread();
  * esbuild writes `var A = class _A` for a class that refers to itself, and errors would show that name. Its option
  * `keepNames` would also name each closure when it is created, which slows calls down.
  */
-function restoreClassNames(file: string): void {
-  const code = readFileSync(file, "utf8");
+function withClassNames(code: string): string {
   const names = [...code.matchAll(/^var (\w+) = class _\1 /gm)].map(([, name]) => name);
-  if (names.length > 0) writeFileSync(file, code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), "$1"));
+  return names.length === 0 ? code : code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), "$1");
+}
+
+/** esbuild escapes strings, but not comments. With one `…` in a file, V8 keeps two bytes for each of its characters. */
+function withAsciiDocstrings(code: string): string {
+  return code.replaceAll(/^ *\/?\*.*….*$/gm, (line) => line.replaceAll("…", "..."));
 }
 
 function removeSourceMap(file: string): void {

@@ -1,6 +1,6 @@
 import type { EventEmitter } from "node:events";
 import { Socket } from "node:net";
-import { type ConnectionOptions, connect } from "node:tls";
+import type { ConnectionOptions } from "node:tls";
 
 /** How to open a socket to one server. */
 export interface Route {
@@ -49,7 +49,7 @@ export class Sockets {
         if (response === "N") throw new Error("The server does not support SSL connections");
         if (response !== "S") throw new Error("The response to the request for TLS is invalid");
       }
-      const secure = this.#add(connect({ ...tls, socket }), signal);
+      const secure = this.#add(process.getBuiltinModule("node:tls").connect({ ...tls, socket }), signal);
       await next(secure, "secureConnect").catch((error) => {
         throw Object.assign(error, { isOfHandshake: true });
       });

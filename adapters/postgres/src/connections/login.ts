@@ -1,10 +1,11 @@
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
 import { DiscoveryError, fileError, secretText } from "@rollcall/core";
 import type { Client, ClientConfig } from "pg";
 import type { Server } from "../server/server.js";
 import type { Destination, Host } from "../url/destination.js";
 import type { Route, Sockets } from "./dial.js";
+
+const { TLSSocket } = process.getBuiltinModule("node:tls");
 
 /** A connection of the adapter. */
 export interface Connection {

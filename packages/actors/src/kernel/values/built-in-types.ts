@@ -1,4 +1,4 @@
-import { types } from "node:util";
+const { types } = process.getBuiltinModule("node:util");
 
 type Convert = (part: unknown) => unknown;
 

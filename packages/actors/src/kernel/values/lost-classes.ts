@@ -1,9 +1,10 @@
-import { types } from "node:util";
 import type { Logger } from "@rollcall/membership";
 import { isActorRef } from "../definition/reference.js";
 import type { WireTypes } from "../definition/wire-types.js";
 import { BUILT_IN_TYPES } from "./built-in-types.js";
 import { isBinary } from "./special-values.js";
+
+const { types } = process.getBuiltinModule("node:util");
 
 /** By name, because objects of another realm keep these classes too. */
 const KEPT: ReadonlySet<string> = new Set(["Object", ...BUILT_IN_TYPES.map(({ Class }) => Class.name)]);

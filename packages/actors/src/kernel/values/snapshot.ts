@@ -1,5 +1,6 @@
-import { types } from "node:util";
 import { builtInTypeOf } from "./built-in-types.js";
+
+const { types } = process.getBuiltinModule("node:util");
 
 /** Deeper parts stay shared. */
 const LEVELS = 100;

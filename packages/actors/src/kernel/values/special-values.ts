@@ -1,9 +1,10 @@
-import { types } from "node:util";
 import { addExtension } from "msgpackr";
 import { CONTEXT } from "../definition/distributed-actor.js";
 import { type AnyActorRef, isActorRef, isShapeKey, shapeOf } from "../definition/reference.js";
 import type { WireContext, WireType } from "../definition/wire-types.js";
 import { BUILT_IN_TYPES } from "./built-in-types.js";
+
+const { types } = process.getBuiltinModule("node:util");
 
 /** Extension types that msgpackr does not use itself: references and registered types. */
 const REFERENCE_TYPE = 0x52;

@@ -1,4 +1,3 @@
-import { types } from "node:util";
 import { describeThrown } from "@rollcall/core";
 import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
@@ -6,6 +5,8 @@ import { ActorError } from "../errors/actor-error.js";
 import { BUILT_IN_TYPES, builtInTypeOf, unquoted } from "./built-in-types.js";
 import { findObstacle } from "./find-obstacle.js";
 import { isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
+
+const { types } = process.getBuiltinModule("node:util");
 
 /**
  * A value as a store keeps it: JSON, in which `{ "$": type, "value": … }` stands for what JSON lacks. Every later

@@ -1,10 +1,11 @@
-import { types } from "node:util";
 import { type Clock, describeValue, wallTime } from "@rollcall/core";
 import { ActorError, type AlarmAttempt, type OutputScope, outputScope } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import { BACKGROUND_ALARM } from "../gate/sections.js";
 import { type SetAlarm, setAlarm, taskOfAlarm } from "../gate/stored-state.js";
 import type { AlarmAttempts, NamedAlarm } from "./alarm-attempts.js";
+
+const { types } = process.getBuiltinModule("node:util");
 
 const MAX_NAME = 256;
 /** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
