@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import type { RecordGuard, RecordId, RecordWrite } from "@rollcall/core/store";
 import { value } from "../connections/requests.js";
 import { SYNCHRONOUS } from "../server/durability.js";
-import { byId, DURABLE, integer, MICROSECONDS, NO_SCAN, type Query, recordset, SAME_ID } from "./queries.js";
+import { byId, DURABLE, integer, keptText, MICROSECONDS, NO_SCAN, type Query, recordset, SAME_ID } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
 /**
@@ -46,14 +46,20 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
   };
 }
 
-function loneCommitQuery({ states }: StoreTables, write: RecordWrite, state: string): Query {
-  const { collection, guard, key, version } = write;
-  const text = guard
-    ? `INSERT INTO ${states} (collection, key, version, state)
+const loneCreation = keptText(
+  ({ states }) => `INSERT INTO ${states} (collection, key, version, state)
       SELECT ${value(1)}, ${value(2)}, ${value(3)}::bigint + 1, ${value(4)}
-      WHERE ${holdsGuard(states, value(5), value(6), value(7))} ON CONFLICT (collection, key) DO NOTHING`
-    : `UPDATE ${states} SET version = version + 1, state = ${value(4)}
-      WHERE collection = ${value(1)} AND key = ${value(2)} AND version = ${value(3)}::bigint`;
+      WHERE ${holdsGuard(states, value(5), value(6), value(7))} ON CONFLICT (collection, key) DO NOTHING`,
+);
+
+const loneUpdate = keptText(
+  ({ states }) => `UPDATE ${states} SET version = version + 1, state = ${value(4)}
+      WHERE collection = ${value(1)} AND key = ${value(2)} AND version = ${value(3)}::bigint`,
+);
+
+function loneCommitQuery(tables: StoreTables, write: RecordWrite, state: string): Query {
+  const { collection, guard, key, version } = write;
+  const text = guard ? loneCreation(tables) : loneUpdate(tables);
   const values = [collection, key, integer(version), state];
   if (guard) values.push(guard.collection, guard.key, integer(guard.version));
   return { settings: [NO_SCAN, SYNCHRONOUS], text, values, locksRows: true, prepared: [text], ids: [write] };

@@ -3,7 +3,7 @@
 import { type ClaimRequest, isPeeked, type RecordId } from "@rollcall/core/store";
 import { value } from "../connections/requests.js";
 import { waitForStandbys, waitUnlessReadOnly } from "../server/durability.js";
-import { byId, DURABLE, integer, MICROSECONDS, type Query, recordset } from "./queries.js";
+import { byId, DURABLE, integer, keptText, MICROSECONDS, type Query, recordset } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
 const OF_RECORD = "WHERE collection = given.collection AND key = given.key";
@@ -42,14 +42,15 @@ export function claimQuery(tables: StoreTables, ids: readonly RecordId[], reques
  * the columns of {@link claimQuery}. Both `version` and `missing` are null if the record is large, or has changed after the
  * snapshot in which its alarms were read. Then nothing was written.
  */
-export function loneClaimQuery(
-  { alarms, states }: StoreTables,
-  id: RecordId,
-  guard: RecordId,
-  peeked: RecordId,
-): Query {
+export function loneClaimQuery(tables: StoreTables, id: RecordId, guard: RecordId, peeked: RecordId): Query {
+  const text = loneClaim(tables);
+  const values = [id.collection, id.key, guard.collection, guard.key, peeked.collection, peeked.key];
+  return { settings: DURABLE, text, values, locksRows: true, prepared: [text], ids: [id] };
+}
+
+const loneClaim = keptText(({ alarms, states }) => {
   const ofRecord = `WHERE collection = ${value(1)} AND key = ${value(2)}`;
-  const text = `WITH found AS (SELECT version, (SELECT ${ALARMS} FROM ${alarms} ${ofRecord}) AS alarms FROM ${states} ${ofRecord}),
+  return `WITH found AS (SELECT version, (SELECT ${ALARMS} FROM ${alarms} ${ofRecord}) AS alarms FROM ${states} ${ofRecord}),
     claimed AS (UPDATE ${states} AS stored SET version = greatest(stored.version + 1, ${MICROSECONDS}) FROM found
       ${ofRecord} AND stored.version = found.version
         AND coalesce(octet_length(state), 0) + coalesce(octet_length(found.alarms), 0) <= ${SMALL_BYTES}
@@ -58,9 +59,7 @@ export function loneClaimQuery(
       CASE WHEN NOT EXISTS (SELECT FROM found) THEN ${missing(states, value(3), value(4))} END AS missing,
       (SELECT state FROM ${states} WHERE collection = ${value(5)} AND key = ${value(6)}) AS peeked
     FROM (SELECT) AS one LEFT JOIN claimed ON true`;
-  const values = [id.collection, id.key, guard.collection, guard.key, peeked.collection, peeked.key];
-  return { settings: DURABLE, text, values, locksRows: true, prepared: [text], ids: [id] };
-}
+});
 
 /** For a record that stays missing: its version and that of its guard, with a comma. */
 function missing(states: string, guardCollection: string, guardKey: string): string {

@@ -36,6 +36,15 @@ export interface Query extends Pick<Request, "text" | "values"> {
   readonly ids?: readonly RecordId[];
 }
 
+/** Builds a frequent text once for each store. A new string would be copied and hashed to find its plan. */
+export function keptText(build: (tables: StoreTables) => string): (tables: StoreTables) => string {
+  const texts = new WeakMap<StoreTables, string>();
+  return (tables) => {
+    if (!texts.has(tables)) texts.set(tables, build(tables));
+    return texts.get(tables) as string;
+  };
+}
+
 /** One row: `places` in `ids` of the records that another transaction has locked, with commas, or null. */
 export function lockedQuery({ alarms, states }: StoreTables, ids: readonly RecordId[]): Query {
   const hasLockedRow = (table: string) => {
