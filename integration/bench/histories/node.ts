@@ -97,9 +97,9 @@ export async function start(key: string, hasKey: boolean): Promise<number> {
 
 export async function plainPg(url: string): Promise<number> {
   const pool = new pg.Pool({ connectionString: url, idleTimeoutMillis: 0 });
-  await pool.query(`CREATE TABLE IF NOT EXISTS counters (key text PRIMARY KEY, count integer NOT NULL);
-    CREATE TABLE IF NOT EXISTS messages (key text, id bigserial, text text, PRIMARY KEY (key, id));
-    CREATE TABLE IF NOT EXISTS receipts (key text, id uuid, count integer, PRIMARY KEY (key, id))`);
+  await pool.query(`CREATE TABLE counters (key text PRIMARY KEY, count integer NOT NULL);
+    CREATE TABLE messages (key text, id bigserial, text text, PRIMARY KEY (key, id));
+    CREATE TABLE receipts (key text, id uuid, count integer, PRIMARY KEY (key, id))`);
   const add =
     "INSERT INTO counters VALUES ($1, 1) ON CONFLICT (key) DO UPDATE SET count = counters.count + 1 RETURNING count";
   const statements = {

@@ -1,9 +1,8 @@
 import { type CandidateName, FLOOR, OURS } from "../calls/candidates.ts";
 import { Processes } from "../lib/processes.ts";
 import { inTurns } from "../lib/rounds.ts";
-import { verdicts } from "../lib/verdicts.ts";
 import { startErlang } from "./erlang.ts";
-import { printTimes, TURN } from "./turns.ts";
+import { compare, printTimes, TURN } from "./turns.ts";
 
 const TITLE = "one call between processes";
 
@@ -21,8 +20,6 @@ export async function measureCalls(rounds: number, earlier: number): Promise<voi
   const warmUp = { calls: earlier, everyMs: 0 };
   const turns = await inTurns(candidates, rounds, (turn, round) => turn(round < 0 ? warmUp : TURN), 1);
   const { median, p99 } = printTimes(TITLE, turns);
-  verdicts.atLeast(`${TITLE}, median against Erlang`, median("Erlang") / median("Rollcall"), 0.8, "×");
-  verdicts.report("the same for the floor", median("Erlang") / median("floor"), "×");
-  verdicts.atLeast(`${TITLE}, 99th percentile against Erlang`, p99("Erlang") / p99("Rollcall"), 0.5, "×");
-  verdicts.report("the same for the floor", p99("Erlang") / p99("floor"), "×");
+  compare(`${TITLE}, median`, median, "Erlang", 0.8);
+  compare(`${TITLE}, 99th percentile`, p99, "Erlang", 0.5);
 }

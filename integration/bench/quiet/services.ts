@@ -1,7 +1,20 @@
 import type { Processes } from "../lib/processes.ts";
 
-/** A process for Rollcall or for `pg`, behind HTTP. */
-export function forkService(processes: Processes, label: string) {
-  const module = new URL("../histories/node.ts", import.meta.url);
-  return processes.fork<typeof import("../histories/node.ts")>(module, { label }).call;
+/** A process behind HTTP. */
+export interface Service {
+  readonly port: number;
+  /** Stops it as a deploy does. */
+  readonly stop?: () => Promise<void>;
+}
+
+export async function startRollcall(processes: Processes, url: string): Promise<Service> {
+  const { call } = processes.fork<typeof import("../histories/node.ts")>(
+    new URL("../histories/node.ts", import.meta.url),
+  );
+  return { port: await call.rollcall(url), stop: call.shutDown };
+}
+
+export async function startFloor(processes: Processes, url: string): Promise<Service> {
+  const { call } = processes.fork<typeof import("./floor-node.ts")>(new URL("floor-node.ts", import.meta.url));
+  return { port: await call.start(url) };
 }

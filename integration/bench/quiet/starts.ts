@@ -12,10 +12,16 @@ const TITLE = "from the start of the process to its first write";
  */
 export async function measureStarts(url: string, rounds: number): Promise<void> {
   const ours = { postgresBackend: ["first-write.js", url, "backend"], postgresStore: ["first-write.js", url, "store"] };
-  const result = await inTurns({ pg: ["first-write-pg.js", url], ...ours }, rounds, timeFirstOutput, 1);
+  const result = await inTurns(
+    { pg: ["first-write-pg.js", url], imports: ["imports.js"], ...ours },
+    rounds,
+    timeFirstOutput,
+    1,
+  );
   result.print(TITLE, { ms: "ms" });
   for (const name of Object.keys(ours))
     verdicts.atLeast(`${TITLE}, ${name} against pg`, result.ratio("pg", name, "ms"), 0.4, "×");
+  verdicts.report("the imports alone", result.ratio("pg", "imports", "ms"), "×");
 }
 
 async function timeFirstOutput(args: readonly string[]): Promise<{ ms: number }> {

@@ -3,17 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Processes } from "../lib/processes.ts";
 import { inTurns } from "../lib/rounds.ts";
-import { verdicts } from "../lib/verdicts.ts";
 import { installPeers, startWorkerd } from "../peers/candidates.ts";
 import { write } from "../peers/workloads.ts";
-import { forkService } from "./services.ts";
-import { printTimes, TURN, timeCalls } from "./turns.ts";
+import { type Service, startFloor, startRollcall } from "./services.ts";
+import { compare, printTimes, TURN, timeCalls } from "./turns.ts";
 
 const TITLE = "first calls to stored keys in a new process";
 const KEYS = 100;
 
-/** @returns the HTTP port, and how the service stops for a deploy */
-type Start = (processes: Processes) => Promise<{ readonly port: number; readonly stop?: () => Promise<void> }>;
+type Start = (processes: Processes) => Promise<Service>;
 
 /** Each turn starts a process, and writes once to each key that the process before it has stored. */
 export async function measureStoredKeys(url: string, rounds: number): Promise<void> {
@@ -21,11 +19,8 @@ export async function measureStoredKeys(url: string, rounds: number): Promise<vo
   await using cleanUp = new AsyncDisposableStack();
   const disk = cleanUp.adopt(await mkdtemp(join(tmpdir(), "rollcall-disk-")), (path) => rm(path, { recursive: true }));
   const candidates: Record<string, Start> = {
-    pg: async (processes) => ({ port: await forkService(processes, "pg").plainPg(url) }),
-    async Rollcall(processes) {
-      const service = forkService(processes, "Rollcall");
-      return { port: await service.rollcall(url), stop: service.shutDown };
-    },
+    floor: (processes) => startFloor(processes, url),
+    Rollcall: (processes) => startRollcall(processes, url),
     workerd: async (processes) => ({ port: await startWorkerd(processes, disk) }),
   };
   const measure = async (start: Start, round: number) => {
@@ -37,7 +32,7 @@ export async function measureStoredKeys(url: string, rounds: number): Promise<vo
     return times;
   };
   const { mean, median } = printTimes(TITLE, await inTurns(candidates, rounds, measure, 1));
+  compare(`${TITLE}, median`, median, "workerd", 0.7);
   // Only the mean has the few calls that wait for connections and locks.
-  verdicts.atLeast(`${TITLE}, mean against workerd`, mean("workerd") / mean("Rollcall"), 0.7, "×");
-  verdicts.report("median against workerd", median("workerd") / median("Rollcall"), "×");
+  compare(`${TITLE}, mean`, mean, "workerd", 0.7);
 }

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Rounds } from "../lib/rounds.ts";
 import { mean, median, percentile } from "../lib/statistics.ts";
+import { verdicts } from "../lib/verdicts.ts";
 
 export interface Pace {
   readonly calls: number;
@@ -30,4 +31,10 @@ export function printTimes(title: string, turns: Rounds<number[]>) {
   const figures = { median: of(median), mean: of(mean), p99: of((times) => percentile(times, 0.99)) };
   turns.print(`${title}, µs`, figures);
   return figures;
+}
+
+/** Prints the speeds of Rollcall and of the floor, as multiples of a peer's. */
+export function compare(what: string, timeOf: (name: string) => number, peer: string, least: number): void {
+  verdicts.atLeast(`${what}, against ${peer}`, timeOf(peer) / timeOf("Rollcall"), least, "×");
+  verdicts.report("the floor", timeOf(peer) / timeOf("floor"), "×");
 }

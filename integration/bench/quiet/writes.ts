@@ -1,10 +1,9 @@
 import { Processes } from "../lib/processes.ts";
 import { inTurns } from "../lib/rounds.ts";
-import { verdicts } from "../lib/verdicts.ts";
 import { installPeers, startEffect, startWorkerd } from "../peers/candidates.ts";
 import { write } from "../peers/workloads.ts";
-import { forkService } from "./services.ts";
-import { printTimes, TURN, timeCalls } from "./turns.ts";
+import { startFloor, startRollcall } from "./services.ts";
+import { compare, printTimes, TURN, timeCalls } from "./turns.ts";
 
 interface Write {
   readonly name: "append" | "new" | "running";
@@ -29,22 +28,23 @@ export const WRITES: readonly Write[] = [
   { name: "new", title: "first write of a new key", peers: ["Effect"], least: 0.9, path: () => `add/new-${made++}` },
 ];
 
-/** Measures durable writes behind HTTP. The floor is one statement of `pg`. */
+/** Measures durable writes behind HTTP. */
 export async function measureWrites(url: string, writes: readonly Write[], rounds: number, earlier: number) {
   installPeers();
   await using processes = new Processes();
   const ports = {
-    pg: await forkService(processes, "pg").plainPg(url),
-    Rollcall: await forkService(processes, "Rollcall").rollcall(url),
+    floor: (await startFloor(processes, url)).port,
+    Rollcall: (await startRollcall(processes, url)).port,
     Effect: await startEffect(processes, url),
     workerd: await startWorkerd(processes),
   };
   for (const { least, path, peers, title } of writes) {
-    const candidates = Object.fromEntries((["pg", "Rollcall", ...peers] as const).map((name) => [name, ports[name]]));
+    const candidates = Object.fromEntries(
+      (["floor", "Rollcall", ...peers] as const).map((name) => [name, ports[name]]),
+    );
     const measure = (port: number, round: number) =>
       timeCalls(round < 0 ? { calls: earlier, everyMs: 0 } : TURN, () => write(port, path()));
     const { median } = printTimes(title, await inTurns(candidates, rounds, measure, 1));
-    for (const peer of peers)
-      verdicts.atLeast(`${title}, against ${peer}`, median(peer) / median("Rollcall"), least, "×");
+    for (const peer of peers) compare(title, median, peer, least);
   }
 }

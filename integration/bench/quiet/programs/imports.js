@@ -1,0 +1,6 @@
+import "@rollcall/cluster";
+import "@rollcall/entities";
+import "@rollcall/postgres";
+import "pg";
+
+console.log("imported");
