@@ -11,7 +11,7 @@ const ROWS = ["running", "append", "new", "stored", "call", "start"] as const;
 const OPTIONS = {
   only: someOf("measure some rows", ROWS),
   rounds: number("turns of each candidate in a row of writes. Other rows scale with it", { usual: 20, quick: 8 }),
-  earlier: number("calls that a running service has had before the measurement", { usual: 3_000 }),
+  earlier: number("calls that a running service has had before the measurement", { usual: 2_000 }),
 };
 
 await benchmark(OPTIONS, async ({ earlier, only = ROWS, rounds }) => {
@@ -22,8 +22,8 @@ await benchmark(OPTIONS, async ({ earlier, only = ROWS, rounds }) => {
   };
   const writes = WRITES.filter(({ name }) => only.includes(name));
   if (writes.length > 0) await withDatabase((url) => measureWrites(url, writes, rounds, earlier));
-  if (only.includes("stored")) await withDatabase((url) => measureStoredKeys(url, Math.ceil(rounds / 4)));
+  if (only.includes("stored")) await withDatabase((url) => measureStoredKeys(url, Math.ceil(rounds / 5)));
   // The 99th percentile needs more calls.
-  if (only.includes("call")) await measureCalls(4 * rounds, earlier);
+  if (only.includes("call")) await measureCalls(3 * rounds, earlier);
   if (only.includes("start")) await withDatabase((url) => measureStarts(url, Math.ceil(rounds / 2)));
 });

@@ -11,7 +11,7 @@ interface Write {
   readonly peers: readonly ("Effect" | "workerd")[];
   /** The limit for the speed of Rollcall, as a multiple of each peer's. */
   readonly least: number;
-  readonly path: () => string;
+  readonly path: (at: number) => string;
 }
 
 let made = 0;
@@ -22,7 +22,7 @@ export const WRITES: readonly Write[] = [
     title: "write to a running key",
     peers: ["Effect", "workerd"],
     least: 1.1,
-    path: () => `add/running-${made++ % TURN.calls}`,
+    path: (at) => `add/running-${at % TURN.calls}`,
   },
   { name: "append", title: "append of 1 kB", peers: ["Effect"], least: 1, path: () => "append/room" },
   { name: "new", title: "first write of a new key", peers: ["Effect"], least: 0.9, path: () => `add/new-${made++}` },
@@ -42,9 +42,9 @@ export async function measureWrites(url: string, writes: readonly Write[], round
     const candidates = Object.fromEntries(
       (["floor", "Rollcall", ...peers] as const).map((name) => [name, ports[name]]),
     );
-    const measure = (port: number, round: number) =>
-      timeCalls(round < 0 ? { calls: earlier, everyMs: 0 } : TURN, () => write(port, path()));
-    const { median } = printTimes(title, await inTurns(candidates, rounds, measure, 1));
+    const measure = (port: number, pace = TURN) => timeCalls(pace, (at) => write(port, path(at)));
+    await Promise.all(Object.values(candidates).map((port) => measure(port, { calls: earlier, everyMs: 0 })));
+    const { median } = printTimes(title, await inTurns(candidates, rounds, (port) => measure(port), 1));
     for (const peer of peers) compare(title, median, peer, least);
   }
 }
