@@ -1,4 +1,4 @@
-import { DistributedActor, type TaskRun } from "@rollcall/cluster/actors";
+import { DistributedActor, startTask, type TaskRun } from "@rollcall/cluster/actors";
 import { DiscoveryError, sleep } from "@rollcall/core";
 import { entities, rendezvous } from "@rollcall/entities";
 import { expect, it } from "vitest";
@@ -58,7 +58,7 @@ class Counter extends DistributedActor.with("add", "cached", "work", { queries: 
   }
 
   work(): void {
-    this.context.storage.startTask("work");
+    startTask(this.context.storage, "work");
   }
 
   async onTask(name: string, { signal }: TaskRun): Promise<void> {
