@@ -1,4 +1,4 @@
-import { scheduleTimeout, type Timer } from "@rollcall/core";
+import type { Timer } from "@rollcall/core";
 import { ClusterError, isClusterError } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
@@ -138,7 +138,7 @@ class InboundHandshake {
     this.connection = connection;
     this.#acceptor = acceptor;
     const { clock, options } = acceptor.context;
-    this.#timer = scheduleTimeout(clock, options.handshakeTimeoutMs, () => this.abandon());
+    this.#timer = clock.schedule(options.handshakeTimeoutMs, () => this.abandon());
     connection.handle({
       onFrame: (frame) => this.#receive(frame),
       onClose: (error) => {
