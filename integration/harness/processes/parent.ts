@@ -1,6 +1,10 @@
 /** For the programs that a `NodeProcess` runs: their side of the connection. */
 import { writeSync } from "node:fs";
+import { flushCompileCache } from "node:module";
 import type { Handlers, ProgramEvent, Request, Response } from "./protocol.ts";
+
+// Node.js writes its compile cache at the exit, but tests kill most programs.
+flushCompileCache();
 
 /** An adapter in a setup: the factory of a package, and its options as JSON. */
 export interface AdapterSetup {
