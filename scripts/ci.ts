@@ -54,6 +54,10 @@ const env = {
   [REPORT_VARIABLE]: join(folder, "servers.jsonl"),
   [WITHOUT_NIGHTLY_VARIABLE]: nightly || isSuite ? "" : "1",
 };
+// The compiler, the bundler and most servers are Go programs, which save a fifth of their time with more memory.
+process.env.GOGC ??= "400";
+process.env.GOMEMLIMIT ??= "3GiB";
+
 const run = (...command: string[]): Step["command"] => ["npm", "run", "--silent", ...command];
 
 const tests = (script: TestScript, ...args: string[]): Step => ({ name: script, command: run(script, ...args), env });
