@@ -19,6 +19,7 @@ export class FakeJoiner implements Joiner {
   behaviour: Behaviour = () => {};
   /** Maximum number of attempts that were open at the same time. */
   mostOpen = 0;
+  #openNow = 0;
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -31,6 +32,7 @@ export class FakeJoiner implements Joiner {
       const once =
         <T>(settle: (value: T) => void) =>
         (value: T) => {
+          if (!settled) this.#openNow--;
           settled = true;
           settle(value);
         };
@@ -46,7 +48,7 @@ export class FakeJoiner implements Joiner {
       };
       signal.addEventListener("abort", () => attempt.fail(signal.reason));
       this.attempts.push(attempt);
-      this.mostOpen = Math.max(this.mostOpen, this.open.length);
+      this.mostOpen = Math.max(this.mostOpen, ++this.#openNow);
       this.behaviour(attempt.endpoint, attempt);
     });
   }
