@@ -28,7 +28,7 @@ export default {
     "integration/packaging/nestjs/**",
     "packages/create-discovery/with-backend/**",
   ],
-  ignoreBinaries: ["pgrep", "ss"],
+  ignoreBinaries: ["escript", "pgrep", "ss"],
   workspaces: {
     ".": {
       entry: [
