@@ -1,6 +1,6 @@
-import { drawNearby } from "./connections/sparse-mesh.js";
 import { KIND, STATUS } from "./messages/message.js";
 import type { Context } from "./state/context.js";
+import { drawNearby } from "./state/sparse-mesh.js";
 import { cancel, type Timer } from "./timing/timer-queue.js";
 import { TokenBucket } from "./timing/token-bucket.js";
 

@@ -1,8 +1,8 @@
-import { drawNearby } from "../connections/sparse-mesh.js";
 import { STATUS } from "../messages/message.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
+import { drawNearby } from "../state/sparse-mesh.js";
 import { cancel } from "../timing/timer-queue.js";
 import { TokenBucket } from "../timing/token-bucket.js";
 import { Probe } from "./probe.js";

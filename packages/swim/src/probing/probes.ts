@@ -1,8 +1,8 @@
-import { drawNearby, isUnmet, meetingShare } from "../connections/sparse-mesh.js";
 import { LIMITS, STATUS } from "../messages/message.js";
 import type { Context } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
+import { drawNearby, isUnmet, meetingShare } from "../state/sparse-mesh.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
 import { Pairing, type Partner } from "./pairing.js";
 import { Probe } from "./probe.js";

@@ -1,9 +1,9 @@
-import { isUnmet, meetingShare } from "../connections/sparse-mesh.js";
 import { KIND, NO_UPDATES, STATUS } from "../messages/message.js";
 import type { SwimOptions } from "../options/options.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
+import { isUnmet, meetingShare } from "../state/sparse-mesh.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
 
 /** The round in a ping whose sender misses many members. No regular probe has it. */

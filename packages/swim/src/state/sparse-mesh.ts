@@ -3,8 +3,8 @@
  * large cluster, nearly every random member needs one. If the nodes share processors, these handshakes delay the acks, and
  * each late ack leads to more messages for random members. So a node with few connections prefers those that it has.
  */
-import type { Context } from "../state/context.js";
-import type { Member } from "../state/member.js";
+import type { Context } from "./context.js";
+import type { Member } from "./member.js";
 
 /** So many missing connections are opened as they are needed. */
 const FEW_UNMET = 24;
