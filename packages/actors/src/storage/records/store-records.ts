@@ -38,8 +38,7 @@ export class StoreRecords implements TypeRecords {
     const kept = this.#kept.get(shard)?.get(key);
     if (kept !== undefined) {
       this.#kept.get(shard)?.delete(key);
-      const record = kept.isUnread ? await this.#reread(kept) : kept;
-      if (record && kept.permit.state() === "valid" && !(opener.needsRecord && kept.guard)) return record;
+      if (kept.permit.state() === "valid" && !(opener.needsRecord && kept.guard)) return kept;
       this.close(shard);
     }
     const id = this.#idOf(key);
@@ -95,7 +94,7 @@ export class StoreRecords implements TypeRecords {
     this.#session.remove(this.#owner);
   }
 
-  async #lockAndLoad<Found extends StoredRecord>(shard: number, load: () => Promise<Found>) {
+  async #lockAndLoad<Found>(shard: number, load: () => Promise<Found>) {
     try {
       return await this.#session.open(this.#owner, shard, load);
     } finally {
@@ -103,11 +102,6 @@ export class StoreRecords implements TypeRecords {
       // repair or for the load of an actor that was given up.
       if (!this.#needsLock(shard)) this.release(shard);
     }
-  }
-
-  async #reread(kept: OpenRecord): Promise<OpenRecord | undefined> {
-    const record = await this.#queue.reread(kept.id, kept.version);
-    return record && { ...kept, ...record, isUnread: false };
   }
 
   #closeKept(shard: number): void {
