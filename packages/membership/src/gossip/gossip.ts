@@ -34,6 +34,8 @@ export interface GossipContext {
 const BATCH_ROUNDS = 3;
 /** The most connections that a node other than the leader opens to push arrivals. */
 const FEW_DIALS = 4;
+/** So few members can afford all their handshakes at once. */
+const FEW_MEMBERS = 16;
 /** If more connections are missing, the failure detector opens them at its own pace. */
 const MANY_DIALS = 24;
 
@@ -321,6 +323,7 @@ export class Gossip {
   #relayFor(entries: readonly MembershipEntry[], peers: readonly UniqueNode[]): UniqueNode | undefined {
     const { isConnected, options, self } = this.#context;
     const leader = this.#context.leader();
+    if (this.#table.size <= FEW_MEMBERS) return undefined;
     if (leader?.id === self.id || peers.length > options.directPushMembers) return undefined;
     if (entries.some(({ status }) => statusRank(status) > statusRank("up"))) return undefined;
     return peers.filter(({ id }) => !isConnected(id)).length > FEW_DIALS ? leader : undefined;
