@@ -1,5 +1,6 @@
 import { KIND, STATUS } from "./messages/message.js";
 import type { Context } from "./state/context.js";
+import { slowdown } from "./state/overload.js";
 import { drawNearby } from "./state/sparse-mesh.js";
 import { cancel, type Timer } from "./timing/timer-queue.js";
 import { TokenBucket } from "./timing/token-bucket.js";
@@ -37,13 +38,13 @@ export class GossipRounds {
 
   #hold(): void {
     const { dissemination, options, outbox, time } = this.#context;
-    if (this.#tokenBucket.spend(time.now)) {
+    if (this.#tokenBucket.spend(time.now, slowdown(this.#context))) {
       for (const member of drawNearby(this.#context, options.gossipFanout, STATUS.suspect)) {
         const updates = dissemination.take(options.maxUpdatesPerMessage, time.now);
         if (updates.length === 0) break;
         outbox.send(member.id, [KIND.gossip, updates]);
       }
     }
-    if (dissemination.size > 0) this.#holdAt(time.now + options.gossipIntervalMs);
+    if (dissemination.size > 0) this.#holdAt(time.now + slowdown(this.#context) * options.gossipIntervalMs);
   }
 }

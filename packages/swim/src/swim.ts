@@ -56,6 +56,8 @@ export interface SwimContext {
   readonly isConnected?: ((id: string) => boolean) | undefined;
   /** @internal Whether nothing on this node has to stop if the others have given it up. Default: false. */
   readonly ownsNothing?: (() => boolean) | undefined;
+  /** @internal Whether this node stalls again and again in a large cluster. Default: false. */
+  readonly isOverloaded?: (() => boolean) | undefined;
   /**
    * Receives the directives in order, after each call has finished its work. It may call the detector. It must not
    * throw.
@@ -94,6 +96,7 @@ export class Swim {
     now,
     perform,
     isConnected,
+    isOverloaded,
     ownsNothing,
     received = () => undefined,
   }: SwimContext) {
@@ -106,6 +109,7 @@ export class Swim {
       random,
       received,
       isConnected,
+      isOverloaded,
       ownsNothing,
       time: new ProtocolTime(now, { stallThresholdMs, listenMs: probeTimeoutMs }),
       timerQueue: new TimerQueue(),

@@ -32,6 +32,8 @@ export interface FailureDetectorContext extends StartDelayContext {
   readonly received: (nodeId: string) => number | undefined;
   /** @internal See `SwimContext.isConnected`. */
   readonly isConnected?: (nodeId: string) => boolean;
+  /** @internal See `SwimContext.isOverloaded`. */
+  readonly isOverloaded?: () => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
   readonly onReachability: (nodeId: string, reachability: Reachability) => void;
   /**
@@ -176,13 +178,13 @@ export class FailureDetector {
 
   #make(): Swim {
     this.#startDelay.cancel();
-    const { selfId, options, clock, isConnected, ownsNothing, random, received } = this.#context;
+    const { selfId, options, clock, isConnected, isOverloaded, ownsNothing, random, received } = this.#context;
     // Members are added with the current time. With an earlier one, the machine would see overdue timers and
     // assume a stall.
     const now = clock.now();
     const { hasPaused } = this;
     const perform = (what: SwimDirective) => this.#perform(what);
-    const swim = new Swim({ selfId, options, random, received, isConnected, ownsNothing, now, perform });
+    const swim = new Swim({ selfId, options, random, received, isConnected, isOverloaded, ownsNothing, now, perform });
     this.#made = swim;
     for (const tell of this.#early.splice(0)) tell(swim, now);
     if (hasPaused) swim.paused(this.#startDelay.dueAt, now);

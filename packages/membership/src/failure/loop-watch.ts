@@ -10,6 +10,8 @@ const GAP_MS = 100;
 const STARVED_MS = 3_000;
 /** The loop is calm when its timers are late for less than this share of the time, or have been on time for so long. */
 const CALM = { share: 0.2, afterMs: 10_000 };
+/** Two late timers within this time show that the loop lags, for the same time. In milliseconds. */
+const LAG_MS = 5_000;
 /** So many blocks within this time cause a warning. */
 const WARNING = { blocks: 3, withinMs: 60_000, everyMs: 600_000 };
 
@@ -26,6 +28,8 @@ export class LoopWatch {
   #state: LoopState = "free";
   #since = 0;
   #calmAt = -Infinity;
+  #lateAt = -Infinity;
+  #lagsUntil = -Infinity;
   /** When the last few blocks have ended. */
   #ends: number[] = [];
   #longest = { ms: 0, endedAt: -Infinity };
@@ -64,6 +68,11 @@ export class LoopWatch {
     return this.state() === "free" && this.#calmAt <= this.#clock.now();
   }
 
+  /** Whether several timers have been late recently, even if only by a slow turn. */
+  lags(): boolean {
+    return this.#clock.now() < this.#lagsUntil;
+  }
+
   /** For the log line of a node that was removed. Undefined unless a recent block can be the reason. */
   describeLongBlock(): string | undefined {
     const ms = Math.round(this.#longestRecentMs(this.#clock.now()));
@@ -89,6 +98,8 @@ export class LoopWatch {
     const now = this.#clock.now();
     const blockedMs = this.#pauses.check(now, dueAt);
     if (blockedMs === 0) return false;
+    if (now - blockedMs < this.#lateAt + LAG_MS) this.#lagsUntil = now + LAG_MS;
+    this.#lateAt = now;
     const calmAt = Math.max(this.#calmAt, now - blockedMs) + blockedMs / CALM.share;
     this.#calmAt = Math.min(calmAt, now + CALM.afterMs);
     this.#gap.ringAt(now + GAP_MS);

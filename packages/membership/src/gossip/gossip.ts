@@ -34,8 +34,6 @@ export interface GossipContext {
 const BATCH_ROUNDS = 3;
 /** The most connections that a node other than the leader opens to push arrivals. */
 const FEW_DIALS = 4;
-/** So few members can afford all their handshakes at once. */
-const FEW_MEMBERS = 16;
 /** If more connections are missing, the failure detector opens them at its own pace. */
 const MANY_DIALS = 24;
 
@@ -323,7 +321,7 @@ export class Gossip {
   #relayFor(entries: readonly MembershipEntry[], peers: readonly UniqueNode[]): UniqueNode | undefined {
     const { isConnected, options, self } = this.#context;
     const leader = this.#context.leader();
-    if (this.#table.size <= FEW_MEMBERS) return undefined;
+    if (!this.#table.isLarge) return undefined;
     if (leader?.id === self.id || peers.length > options.directPushMembers) return undefined;
     if (entries.some(({ status }) => statusRank(status) > statusRank("up"))) return undefined;
     return peers.filter(({ id }) => !isConnected(id)).length > FEW_DIALS ? leader : undefined;

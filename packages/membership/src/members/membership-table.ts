@@ -23,6 +23,8 @@ export type MergeResult =
   | "duplicate-id";
 
 const FEW_JOINING = 20;
+/** So few members can afford all their handshakes at once. */
+const FEW_MEMBERS = 16;
 
 interface Row {
   readonly member: Member;
@@ -61,6 +63,11 @@ export class MembershipTable {
   /** Whether many members are joining, as when a large cluster starts. Then more are likely to follow. */
   get isFilling(): boolean {
     return this.#joining > FEW_JOINING;
+  }
+
+  /** @internal Whether work for each pair of members can overload the machines. */
+  get isLarge(): boolean {
+    return this.size > FEW_MEMBERS;
   }
 
   /** Covers all members except removed ones. */

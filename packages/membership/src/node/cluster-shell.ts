@@ -21,6 +21,7 @@ import {
 } from "../failure/detector-codec.js";
 import { FailureDetector } from "../failure/failure-detector.js";
 import { LoopWatch } from "../failure/loop-watch.js";
+import { patientClock } from "../failure/patient-clock.js";
 import { decodeGossip, encodeGossip } from "../gossip/gossip-codec.js";
 import type { FormationObstacle } from "../leadership/formation.js";
 import { type BoundedLogger, boundedLogger, Reminders } from "../logging/logger.js";
@@ -199,6 +200,8 @@ export class ClusterShell implements Joiner, MembershipView {
       side: () => this.core.rivals.side(clock.now()),
       ownsInstances: () => context.ownsInstances?.() === true,
     };
+    const isOverloaded = () => table.isLarge && this.#loop.lags();
+    const patient = patientClock(clock, isOverloaded);
     this.detector = new FailureDetector({
       selfId: self.id,
       options: settings.failureDetector,
@@ -211,6 +214,7 @@ export class ClusterShell implements Joiner, MembershipView {
         this.#messenger.links.watch?.noteSilence(nodeId);
       },
       received: (nodeId) => this.associations.find(nodeId)?.connection?.received,
+      isOverloaded,
       isFilling: () => table.isFilling,
       ownsNothing: () => this.#observer() === undefined,
       isForming: () => table.lastUpNumber === 0,
@@ -227,6 +231,7 @@ export class ClusterShell implements Joiner, MembershipView {
     });
     this.associations = new Associations({
       ...context,
+      clock: patient,
       options: settings.association,
       view,
       admission: settings.admission,
@@ -308,6 +313,7 @@ export class ClusterShell implements Joiner, MembershipView {
     });
     this.#messenger = new DowningMessenger({
       ...parts,
+      patientClock: patient,
       keeper: this.#keeper,
       downingLease,
       formationLease,

@@ -29,6 +29,8 @@ export interface LinkMessengerContext {
   readonly detector: FailureDetector;
   readonly settings: Pick<MembershipSettings, "downing" | "failureDetector">;
   readonly clock: Clock;
+  /** @internal For the time that a link is silent. Default: `clock`. */
+  readonly patientClock?: Clock;
   readonly random: Random;
   readonly logger: Logger;
 }
@@ -48,7 +50,7 @@ export class LinkMessenger {
   #passedOnUntil = 0;
 
   constructor(context: LinkMessengerContext) {
-    const { associations, clock, core, settings } = context;
+    const { associations, core, patientClock: clock = context.clock, settings } = context;
     this.#context = context;
     this.#arbiter = new LinkArbiter(core.table);
     const onSilent = (nodeId: string, forMs: number) => this.#report(nodeId, forMs);

@@ -33,7 +33,7 @@ export class OutOfTurnProbes {
   /** A member is suspected. Confirms the suspicion, or checks it, and probes further members. */
   onSuspicion(member: Member): void {
     const { members, options, random, time } = this.#context;
-    if (options.checkers === 0) return;
+    if (options.checkers === 0 || this.#context.isOverloaded?.()) return;
     // Helpers have just probed the member, so they need not do it again.
     const { silentAt } = member;
     if (silentAt !== undefined && silentAt > time.now - options.probeIntervalMs) this.#memberStates.suspect(member);

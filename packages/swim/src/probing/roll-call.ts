@@ -3,7 +3,8 @@ import type { SwimOptions } from "../options/options.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
-import { isUnmet, meetingShare } from "../state/sparse-mesh.js";
+import { slowdown } from "../state/overload.js";
+import { drawNearby, isUnmet, meetingShare } from "../state/sparse-mesh.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
 
 /** The round in a ping whose sender misses many members. No regular probe has it. */
@@ -102,15 +103,13 @@ export class RollCall {
 
   /** The others may have given this node up. All are absent until they answer, unless they have answered just before. */
   askAnew(): void {
-    const { exchanges, time } = this.#context;
+    const { exchanges, isOverloaded, ownsNothing, time } = this.#context;
+    // Further pings would only cause the next pause.
+    if (this.#open.size > 0 && ownsNothing?.() && isOverloaded?.()) return;
     cancel(this.#step);
     cancel(this.#expiry);
     this.#askedAnewAt = time.now;
-    // Spare a node that has just stalled many handshakes. Any member tells it if it was given up.
-    const asksFew = this.#context.ownsNothing?.() === true && meetingShare(this.#context) < 1;
-    const members = [...this.#context.members].filter(
-      (member) => member.status !== STATUS.unreachable && !(asksFew && isUnmet(this.#context, member)),
-    );
+    const members = this.#toAskAnew();
     for (const member of members) {
       const open = this.#open.get(member);
       const earlier = open === undefined ? [] : [...open.earlier, open];
@@ -189,6 +188,15 @@ export class RollCall {
     if (this.#open.size === 0) cancel(this.#expiry);
   }
 
+  /** A node that has nothing to stop asks few members of a large cluster. Any member tells it if it was given up. */
+  #toAskAnew(): Member[] {
+    const context = this.#context;
+    const members = [...context.members].filter(({ status }) => status !== STATUS.unreachable);
+    if (!context.ownsNothing?.()) return members;
+    if (context.isOverloaded?.()) return drawNearby(context, FEW, STATUS.suspect);
+    return meetingShare(context) < 1 ? members.filter((member) => !isUnmet(context, member)) : members;
+  }
+
   #acked(member: Member, question: Question, to: "us" | "helper"): void {
     if (this.#context.members.isAbsent(member)) this.#acks++;
     const isProof = to === "us" && question.needsAck && this.#context.time.clockNow < question.provesUntil;
@@ -241,8 +249,10 @@ export class RollCall {
     then: (silent: Member[]) => void,
   ): void {
     const { options, time, timerQueue } = this.#context;
-    for (const member of asked) this.#ask(member, round);
-    this.#step = timerQueue.add(time.now + options.probeIntervalMs / TRIES, () => {
+    const repeats = !this.#context.isOverloaded?.();
+    for (const member of asked) if (repeats || !this.#open.has(member)) this.#ask(member, round);
+    const stepMs = (options.probeIntervalMs / TRIES) * (this.#context.ownsNothing?.() ? slowdown(this.#context) : 1);
+    this.#step = timerQueue.add(time.now + stepMs, () => {
       const silent = asked.filter((member) => this.#isSilent(member));
       if (intervals > 1 / TRIES && silent.length > 0) this.#askAndWait(silent, round, intervals - 1 / TRIES, then);
       else then(silent);
@@ -274,7 +284,7 @@ export class RollCall {
     for (const member of silent) members.setAbsent(member, true);
     if (members.absent.size === 0 || this.#followUp?.run !== undefined) return;
     const acks = this.#acks;
-    this.#followUp = timerQueue.add(time.now + options.probeIntervalMs, () => {
+    this.#followUp = timerQueue.add(time.now + slowdown(this.#context) * options.probeIntervalMs, () => {
       // Wait while many acks are still coming in. The members are slow then, and helpers and renewals would add to that.
       if (this.#acks - acks > FEW && members.absent.size > SAMPLE) this.#markAbsent([]);
       else this.#follow();
@@ -290,7 +300,7 @@ export class RollCall {
     let next = 0;
     for (const member of absent) {
       const question = this.#open.get(member) as Question;
-      if (present.length === 0 && time.now - question.askedAt >= options.suspicionMaxMs) {
+      if (present.length === 0 && time.now - question.askedAt >= slowdown(this.#context) * options.suspicionMaxMs) {
         if (question.isHeard()) this.#memberStates.suspect(member);
         else this.#memberStates.markUnreachable(member, "silent");
         if (member.status === STATUS.unreachable) continue;

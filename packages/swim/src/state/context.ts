@@ -20,6 +20,8 @@ export interface Context {
   readonly isConnected?: ((id: string) => boolean) | undefined;
   /** @internal See `SwimContext.ownsNothing`. */
   readonly ownsNothing?: (() => boolean) | undefined;
+  /** @internal See `SwimContext.isOverloaded`. */
+  readonly isOverloaded?: (() => boolean) | undefined;
   readonly time: ProtocolTime;
   readonly timerQueue: TimerQueue;
   readonly health: LocalHealth;

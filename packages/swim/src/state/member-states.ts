@@ -2,6 +2,7 @@ import { KIND, LIMITS, NO_UPDATES, STATUS, type Status, type Update } from "../m
 import { cancel } from "../timing/timer-queue.js";
 import { type Context, listenTo } from "./context.js";
 import type { Member, ReachabilityReason, Suspicion } from "./member.js";
+import { slowdown } from "./overload.js";
 
 /** Reactions to changed states. */
 export interface MemberStatesListener {
@@ -239,9 +240,13 @@ export class MemberStates {
     const wanted = Math.min(options.confirmations, members.possibleConfirmers(member));
     const lastsMs = suspicionTimeoutMs(suspicionMinMs, suspicionMaxMs, suspicion.suspecters.length - 1, wanted);
     cancel(suspicion.endTimer);
-    suspicion.endTimer = timerQueue.add((suspicion.heardAt ?? suspicion.since) + lastsMs, () =>
-      this.#endSuspicion(member, suspicion),
-    );
+    const endsAt = (suspicion.heardAt ?? suspicion.since) + lastsMs;
+    const end = () => this.#endSuspicion(member, suspicion);
+    suspicion.endTimer = timerQueue.add(endsAt, () => {
+      const extraMs = (slowdown(this.#context) - 1) * lastsMs;
+      if (extraMs === 0) end();
+      else suspicion.endTimer = timerQueue.add(endsAt + extraMs, end);
+    });
   }
 
   /** A member that still sends data is alive. It gets another chance to learn of the suspicion. */

@@ -19,12 +19,15 @@ export class TokenBucket {
     return this.#level >= 1 ? now : now + (1 - this.#level) * this.#refillMs;
   }
 
-  /** @returns whether there was a token */
-  spend(now: number): boolean {
+  /**
+   * @param cost one token is enough, and the rest is a debt
+   * @returns whether there was a token
+   */
+  spend(now: number, cost = 1): boolean {
     this.#refill(now);
     // Exactly one refill must yield a token in spite of rounding errors.
     if (this.#level < 1 - 1e-6) return false;
-    this.#level = Math.max(0, this.#level - 1);
+    this.#level = Math.max(1, this.#level) - cost;
     return true;
   }
 
