@@ -147,7 +147,8 @@ export class FailureDetector {
   }
 
   explain(): SwimExplanation {
-    return this.#swim().explain();
+    // Describe a state machine without effects, so that a health check does not start the probes early.
+    return (this.#made ?? this.#preview()).explain();
   }
 
   /** Answers pings before probing starts. @returns whether the message needs no state machine */
@@ -174,6 +175,14 @@ export class FailureDetector {
 
   #swim(): Swim {
     return this.#made ?? this.#make();
+  }
+
+  #preview(): Swim {
+    const { clock, options, selfId } = this.#context;
+    const now = clock.now();
+    const swim = new Swim({ selfId, options, now, random: () => 0.5, perform: () => {} });
+    for (const tell of this.#early) tell(swim, now);
+    return swim;
   }
 
   #make(): Swim {

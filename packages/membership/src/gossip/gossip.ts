@@ -28,6 +28,8 @@ export interface GossipContext {
   readonly rivals?: Pick<Rivals, "isOtherCluster" | "weigh">;
   /** Whether a push may miss members that others reach. Its receivers then forward it. */
   readonly hasBrokenLinks?: () => boolean;
+  /** @internal See `SwimContext.isOverloaded`. */
+  readonly isOverloaded?: () => boolean;
 }
 
 /** For how many gossip intervals new nodes are collected for one push, at most. */
@@ -74,6 +76,7 @@ export class Gossip {
   #seen: Digest;
   #wasFilling = false;
   #rounds = 0;
+  #comparedAt = -Infinity;
   /** How often two addresses used the same node id. */
   duplicateIds = 0;
 
@@ -161,7 +164,7 @@ export class Gossip {
     }
     if (now >= this.#trickle.nextAt) {
       this.#awaitsBatch = false;
-      this.#round();
+      this.#round(now);
       this.#trickle.advance(now);
     }
   }
@@ -343,13 +346,16 @@ export class Gossip {
     this.#context.send([leader], { kind: "digest", digest, answer: "no" });
   }
 
-  #round(): void {
-    const { send } = this.#context;
+  #round(now: number): void {
+    const { isOverloaded, options, send } = this.#context;
     const { digest } = this.#table;
     this.#rounds++;
     // The report that the leader awaits may have been lost, so it asks again.
     const missing = this.#unreported();
     if (missing !== undefined) send([missing.node], { kind: "digest", digest, answer: "always" });
+    // Leave out most rounds under overload. They would find only differences whose pushes are still under way.
+    if (isOverloaded?.() && now < this.#comparedAt + BATCH_ROUNDS * options.intervalMs) return;
+    this.#comparedAt = now;
     const peer = this.#peerForRound();
     if (peer !== undefined) send([peer], { kind: "digest", digest, answer: "different" });
   }

@@ -42,6 +42,8 @@ export interface ClusterCoreContext
     Pick<GossipContext, "hasBrokenLinks" | "isConnected" | "random">,
     Pick<MembershipSettings, "downing" | "gossip" | "leadership" | "tombstones"> {
   readonly clock: Clock;
+  /** @internal See `SwimContext.isOverloaded`. */
+  readonly isOverloaded?: () => boolean;
   readonly failureDetector: SwimOptions;
   /** See `MissingMembers.hasEnded` and `RivalsContext.decidesOtherwise`. Default: no member. */
   readonly hasEnded?: (nodeId: string) => boolean;

@@ -157,6 +157,8 @@ export class ClusterShell implements Joiner, MembershipView {
     this.#loop = new LoopWatch(clock, logger);
     const watched = reportingWakeUps(this.#loop.watchedClock(), (lateMs) => this.onWakeUp?.(lateMs));
     const shared = new SharedTimer(watched);
+    const isOverloaded = (): boolean => this.core.table.isLarge && this.#loop.lags();
+    const patient = patientClock(clock, isOverloaded);
     this.core = new ClusterCore({
       ...common,
       ...context,
@@ -169,6 +171,7 @@ export class ClusterShell implements Joiner, MembershipView {
         for (const peer of to) this.associations.send(peer, frame);
       },
       isConnected: (nodeId) => this.associations.isOpen(nodeId),
+      isOverloaded,
       hasBrokenLinks: () => this.#messenger.links.watch?.hasBrokenLinks === true,
       hasEnded: (nodeId) => this.detector.hasEnded(nodeId),
       isGone: (nodeId) => this.detector.hasEnded(nodeId) || this.associations.find(nodeId)?.isGone === true,
@@ -200,8 +203,6 @@ export class ClusterShell implements Joiner, MembershipView {
       side: () => this.core.rivals.side(clock.now()),
       ownsInstances: () => context.ownsInstances?.() === true,
     };
-    const isOverloaded = () => table.isLarge && this.#loop.lags();
-    const patient = patientClock(clock, isOverloaded);
     this.detector = new FailureDetector({
       selfId: self.id,
       options: settings.failureDetector,

@@ -3,7 +3,7 @@
  * members gossip, check and refute, and that makes more acks late. So an overloaded node repeats its messages less often,
  * and gives a member up later.
  *
- * The node still begins to miss a silent member as early as otherwise, because singletons have to stop in time.
+ * A node with actors still begins to miss a silent member as early as otherwise, because its singletons have to stop in time.
  */
 import type { Context } from "./context.js";
 
