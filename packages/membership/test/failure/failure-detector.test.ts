@@ -1,4 +1,4 @@
-import { SWIM_PRESETS } from "@rollcall/swim";
+import { SWIM_MESSAGE_KIND, SWIM_PRESETS, SWIM_STATUS } from "@rollcall/swim";
 import { seededRandom, VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { FailureDetector } from "../../src/failure/failure-detector.js";
@@ -89,6 +89,20 @@ describe("the failure detector of a node", () => {
     await network.clock.advance(10_000);
     expect(network.verdicts).toEqual([]);
     expect(network.a.explain().doubts).toEqual([]);
+  });
+
+  it("a suspicion of another member renews no connection", async () => {
+    const network = new DetectorNetwork("a", "b", "c");
+    await network.clock.advance(5_000);
+    network.a.receive("b", [SWIM_MESSAGE_KIND.gossip, [["c", 0, SWIM_STATUS.suspect, ["b"]]]]);
+    expect([network.a.doubts("c"), network.renewed]).toEqual([true, []]);
+  });
+
+  it("an explanation counts the members of a new node, and does not start its probes", async () => {
+    const network = new DetectorNetwork(..."abcdefghijklmnopqrst");
+    for (const detector of network.detectors.values()) expect(detector.explain().members).toBe(19);
+    await network.clock.advance(199);
+    expect(network.sent).toBe(0);
   });
 
   it("a lost connection is dialled again at once, and two refusals make the member unreachable", async () => {

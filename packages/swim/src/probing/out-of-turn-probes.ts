@@ -2,6 +2,7 @@ import { STATUS } from "../messages/message.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
+import { slowdown } from "../state/overload.js";
 import { drawNearby } from "../state/sparse-mesh.js";
 import { cancel } from "../timing/timer-queue.js";
 import { TokenBucket } from "../timing/token-bucket.js";
@@ -33,12 +34,13 @@ export class OutOfTurnProbes {
   /** A member is suspected. Confirms the suspicion, or checks it, and probes further members. */
   onSuspicion(member: Member): void {
     const { members, options, random, time } = this.#context;
-    if (options.checkers === 0 || this.#context.isOverloaded?.()) return;
+    if (options.checkers === 0) return;
+    const checkers = options.checkers / slowdown(this.#context);
     // Helpers have just probed the member, so they need not do it again.
     const { silentAt } = member;
     if (silentAt !== undefined && silentAt > time.now - options.probeIntervalMs) this.#memberStates.suspect(member);
-    else if (random() * (members.size - members.ruledOut) < options.checkers) this.check(member);
-    if (random() * (members.size - members.ruledOut) < options.checkers) this.#probeFurther();
+    else if (random() * (members.size - members.ruledOut) < checkers) this.check(member);
+    if (random() * (members.size - members.ruledOut) < checkers) this.#probeFurther();
   }
 
   /** Probes a member, unless a probe is in progress that also tells it about a suspicion. */

@@ -2,6 +2,7 @@ import { LIMITS, STATUS } from "../messages/message.js";
 import type { Context } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
+import { slowdown } from "../state/overload.js";
 import { drawNearby, isUnmet, meetingShare } from "../state/sparse-mesh.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
 import { Pairing, type Partner } from "./pairing.js";
@@ -11,11 +12,8 @@ import { Probe } from "./probe.js";
 const PATIENCE = 0.5;
 /** Share of a round that should be over before a ping starts the next one. */
 const MIN_ROUND_SHARE = 0.75;
-/**
- * The best local health of a node that expects late acks: when it begins in a sparse mesh, where its probes include
- * handshakes, and while it is overloaded and has nothing to stop.
- */
-const SLOW_HEALTH = 4;
+/** The local health with which a node begins in a sparse mesh: its first probes include handshakes. */
+const FIRST_HEALTH = 4;
 
 /**
  * The regular probes, in rounds that all nodes count alike. In each round, every node has a {@link Pairing partner}.
@@ -102,9 +100,8 @@ export class Probes {
     cancel(this.#next);
     if (members.size === 0) return;
     this.#share = meetingShare(this.#context);
-    const isOverloaded = this.#context.isOverloaded?.() === true;
-    const isSlow = (this.#round === 0 && this.#share < 1) || (isOverloaded && this.#context.ownsNothing?.());
-    if (isSlow) health.raise(Math.max(0, SLOW_HEALTH - health.score));
+    if (this.#round === 0 && this.#share < 1) health.raise(FIRST_HEALTH);
+    if (this.#context.ownsNothing?.()) health.raise(Math.max(0, Math.ceil(slowdown(this.#context)) - health.scale(1)));
     this.#round = round;
     this.#startedAt = at;
     this.#isEarly = isEarly;
@@ -113,7 +110,7 @@ export class Probes {
     const { size } = this.#pairing;
     const periods = health.score > 0 ? 1 : Math.max(1, (options.probesAtOnce * (size - 1)) / size);
     this.#endsAt = at + periods * periodMs;
-    const meets = this.#share < 1 && !isOverloaded && random() < this.#share;
+    const meets = this.#share < 1 && !this.#context.isOverloaded?.() && random() < this.#share;
     const partners = this.#partners(round, meets).filter(({ member }) => member !== pingedBy);
     if (health.score > 0) {
       // Suspected members have been probed already.

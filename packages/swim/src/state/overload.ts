@@ -9,7 +9,10 @@ import type { Context } from "./context.js";
 
 const SLOWDOWN = 5;
 
-/** The factor for the pauses between repetitions, and for the waits before a verdict. */
-export function slowdown({ isOverloaded }: Context): number {
-  return isOverloaded?.() ? SLOWDOWN : 1;
+/**
+ * The factor for the pauses between repetitions, and for the waits before a verdict. Stalls slow protocol time down, too,
+ * and the factor adds only the rest. Otherwise a cluster that is nearly always stalled would take minutes to find a failure.
+ */
+export function slowdown({ isOverloaded, time }: Context): number {
+  return isOverloaded?.() ? Math.max(1, SLOWDOWN * time.pace) : 1;
 }

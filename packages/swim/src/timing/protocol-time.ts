@@ -5,6 +5,9 @@ export interface ProtocolTimeOptions {
   readonly listenMs: number;
 }
 
+/** The pace is a moving average over about this time, in milliseconds. */
+const PACE_MS = 5_000;
+
 /**
  * The time during which this process could receive messages. While its event loop is blocked or the process is
  * stopped, answers wait unread in its sockets. That time must not count against other members, so protocol time
@@ -15,6 +18,7 @@ export class ProtocolTime {
   #now: number;
   #clockNow: number;
   #stalledMs = 0;
+  #pace = 1;
 
   constructor(now: number, options: ProtocolTimeOptions) {
     this.#now = this.#clockNow = now;
@@ -30,6 +34,11 @@ export class ProtocolTime {
     return this.#clockNow;
   }
 
+  /** @internal How fast protocol time has run recently, as a share of the time of the clock. */
+  get pace(): number {
+    return this.#pace;
+  }
+
   /**
    * Advances to `clockNow`.
    *
@@ -37,6 +46,8 @@ export class ProtocolTime {
    * @returns the duration of a stall in milliseconds, or 0
    */
   advance(clockNow: number, dueAt: number): number {
+    const before = this.#now;
+    const passedMs = Math.max(0, clockNow - this.#clockNow);
     this.#clockNow = clockNow;
     const lateMs = clockNow - this.onClock(dueAt);
     const stalled = lateMs > this.#options.stallThresholdMs;
@@ -44,6 +55,7 @@ export class ProtocolTime {
     this.#now = Math.max(this.#now, clockNow - this.#stalledMs);
     // Otherwise a rounding error could make the caller wake this node at the same time for ever.
     if (!stalled && lateMs >= 0) this.#now = Math.max(this.#now, dueAt);
+    this.#pace = (this.#pace * PACE_MS + (this.#now - before)) / (PACE_MS + passedMs);
     return stalled ? lateMs : 0;
   }
 

@@ -27,6 +27,8 @@ export class Machine {
   readonly changes: string[] = [];
   /** Bytes received from each member. */
   readonly received = new Map<string, number>();
+  isOverloaded = false;
+  ownsNothing = false;
 
   constructor(members: readonly string[], options: SwimOptionsInput = {}, seed = 3) {
     const random = seededRandom(seed);
@@ -35,6 +37,8 @@ export class Machine {
       options,
       random,
       received: (id) => this.received.get(id),
+      isOverloaded: () => this.isOverloaded,
+      ownsNothing: () => this.ownsNothing,
       now: 0,
       perform: (directive) => {
         if (directive.kind === "send") this.sent.push({ at: this.now, to: directive.to, message: directive.message });
