@@ -9,7 +9,7 @@ const sizes = (systems: readonly ClusterSystem[]) => systems.map(({ cluster }) =
 
 async function overload(world: Simulation, seconds: number): Promise<void> {
   for (let left = 2 * seconds; left > 0; left--) {
-    for (const system of world.running) world.pause(system, 300 + 150 * world.random());
+    for (const system of world.running) world.clock.schedule(500 * world.random(), () => world.pause(system, 400));
     await world.clock.advance(500);
   }
 }
@@ -31,9 +31,8 @@ describe(`an overloaded cluster of ${NODES} nodes`, () => {
     const systems = await overloaded(world);
     const [smaller, larger] = [systems.slice(0, count), systems.slice(count)];
     world.network.partition(hosts(smaller), hosts(larger));
-    await overload(world, 60);
+    await overload(world, 120);
     expect(new Set(sizes(larger))).toEqual(new Set([larger.length]));
-    await world.clock.advance(30_000);
     expect(smaller.filter(({ cluster }) => cluster.situation.code === "UP")).toEqual([]);
   });
 });

@@ -57,6 +57,12 @@ describe("an overloaded node", () => {
     expect(pause(pause(node({ ownsNothing: true }))).swim.missing()).toHaveLength(3);
   });
 
+  it("gives all members up when it is cut off, although it pauses again and again", () => {
+    const machine = node();
+    for (let left = 6; left > 0; left--) pause(machine).run(2_000);
+    expect(MEMBERS.filter((id) => machine.swim.reachability(id) !== "unreachable")).toEqual([]);
+  });
+
   it("waits longer for acks only if it has no actors", () => {
     expect(node().runAnswered(10_000).swim.localHealth).toBe(0);
     expect(node({ ownsNothing: true }).runAnswered(10_000).swim.localHealth).toBeGreaterThan(2);

@@ -32,7 +32,8 @@ export function noticeMs({ probeIntervalMs, probesAtOnce }: SwimOptions): number
 
 interface Question {
   readonly sequence: number;
-  readonly askedAt: number;
+  /** When the member was first asked. An overloaded node keeps that across pauses, which would restart the wait for ever. */
+  askedAt: number;
   /** Until when an ack shows that the member is present, by the clock: {@link noticeMs} after the first ping. */
   readonly provesUntil: number;
   /** The questions that this one has replaced after a pause, and whose acks may wait in the socket. */
@@ -118,6 +119,7 @@ export class RollCall {
       if (open !== undefined) open.earlier = [];
       this.#open.delete(member);
       const question = this.#ask(member, undefined);
+      if (open?.isHeard() === false && this.#context.isOverloaded?.()) question.askedAt = open.askedAt;
       question.needsAck = true;
       question.isExcused = open?.isExcused === true;
       question.earlier = earlier.filter((each) => !isOver(each));
@@ -300,7 +302,7 @@ export class RollCall {
     let next = 0;
     for (const member of absent) {
       const question = this.#open.get(member) as Question;
-      if (present.length === 0 && time.now - question.askedAt >= slowdown(this.#context) * options.suspicionMaxMs) {
+      if (present.length === 0 && time.now - question.askedAt >= options.suspicionMaxMs) {
         if (question.isHeard()) this.#memberStates.suspect(member);
         else this.#memberStates.markUnreachable(member, "silent");
         if (member.status === STATUS.unreachable) continue;
