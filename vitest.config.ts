@@ -7,16 +7,15 @@ import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
   CLUSTER_TEST,
   DOCS_TESTS,
+  LEFT_TO_NIGHTLY,
   LONE_TESTS,
-  MIXED_TESTS,
-  NIGHTLY_TESTS,
   PACKED_TESTS,
+  RELEASED_TESTS,
   SCAFFOLDED_TESTS,
   SIMULATION_TESTS,
   SLOW_TESTS,
   SUITE_TESTS,
   TOOLING_TESTS,
-  WITHOUT_NIGHTLY_VARIABLE,
 } from "./scripts/lib/test-groups.ts";
 import { TestOrder } from "./scripts/lib/test-order.ts";
 import { entryPoints, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
@@ -35,7 +34,7 @@ const ACTOR_UNITS = [
   "packages/cli/test/store/**/!(*.mocked).test.ts",
 ];
 const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_TESTS];
-const LEFT_OUT = [...NOT_HERE, ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [])];
+const LEFT_OUT = [...NOT_HERE, ...LEFT_TO_NIGHTLY];
 /** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
 const WORKERS = availableParallelism() + 3;
 /** The conformance suites in `npm test` wait for up to a minute each. With fewer workers, the processors would be idle. */
@@ -181,7 +180,7 @@ export default defineConfig({
           name: "servers-system",
           globalSetup: BUILD_FIRST,
           include: SLOW_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS, ...SIMULATION_TESTS, ...MIXED_TESTS, SUITE_TESTS],
+          exclude: [...LEFT_OUT, ...LONE_TESTS, ...SIMULATION_TESTS, ...RELEASED_TESTS, SUITE_TESTS],
           sequence: { groupOrder: 3 },
           maxWorkers: SYSTEM_WORKERS,
           maxConcurrency: 8,
@@ -191,9 +190,9 @@ export default defineConfig({
         extends: true,
         ...ON_BUILD,
         test: {
-          name: "servers-mixed",
+          name: "servers-released",
           globalSetup: BUILD_FIRST,
-          include: MIXED_TESTS,
+          include: RELEASED_TESTS,
           exclude: [...LEFT_OUT, ...LONE_TESTS],
           sequence: { groupOrder: 3 },
           maxWorkers: SYSTEM_WORKERS,

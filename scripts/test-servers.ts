@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { chosenTests, otherScripts } from "./lib/chosen-tests.ts";
 import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, BUILD, runSteps, summary } from "./lib/steps.ts";
-import { isIn, LONE_TESTS, MIXED_TESTS, SLOW_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
+import { isIn, LONE_TESTS, RELEASED_TESTS, SLOW_TESTS, serversOf, suiteOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
 const HELP = `npm run test:servers -- [part of a path …] [options of vitest]
@@ -58,7 +58,7 @@ async function main(): Promise<number> {
   };
   // Tests of real servers and processes wait most of the time, and need a processor at once when the wait ends. So few
   // of them run at a time.
-  const suites = async () => [...(await run("servers-adapters")), ...(await run("servers-mixed"))];
+  const suites = async () => [...(await run("servers-adapters")), ...(await run("servers-released"))];
   const together = await Promise.all([suites(), run("servers-system")]);
   const tests = [...together.flat(), ...(await run("servers-alone"))];
   // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
@@ -71,6 +71,6 @@ async function main(): Promise<number> {
 
 function projectOf(file: string): string {
   if (isIn(LONE_TESTS, file)) return "servers-alone";
-  if (isIn(MIXED_TESTS, file)) return "servers-mixed";
+  if (isIn(RELEASED_TESTS, file)) return "servers-released";
   return suiteOf(file) === undefined ? "servers-system" : "servers-adapters";
 }

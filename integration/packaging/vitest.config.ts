@@ -1,5 +1,6 @@
 import { defineConfig } from "vitest/config";
 import { results } from "../../scripts/lib/results-reporter.ts";
+import { LEFT_TO_NIGHTLY } from "../../scripts/lib/test-groups.ts";
 import { TestOrder } from "../../scripts/lib/test-order.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
@@ -10,6 +11,7 @@ process.env.AWS_EC2_METADATA_DISABLED = "true";
 export default defineConfig({
   test: {
     include: ["integration/packaging/**/*.test.ts"],
+    exclude: LEFT_TO_NIGHTLY,
     sequence: { sequencer: TestOrder },
     globalSetup: [`${import.meta.dirname}/global-setup.ts`],
     // Installations wait for the network and the disk about as long as they compute.

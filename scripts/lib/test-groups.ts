@@ -22,8 +22,8 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 /** The tests of all {@link SUITES}. */
 export const SUITE_TESTS = `integration/adapters/{${Object.keys(SUITES).join(",")}}/**/*.test.ts`;
 
-/** Tests across servers or releases. They take the place of the suites when those have ended. */
-export const MIXED_TESTS = ["integration/adapters/*.{slow,nightly}.test.ts", "integration/released/**/*.test.ts"];
+/** Tests across releases. They take the place of the suites when those have ended. */
+export const RELEASED_TESTS = ["integration/released/**/*.test.ts"];
 
 /** Tests that take long and rarely fail. `npm run ci` leaves them to `npm run ci -- --nightly`. */
 export const NIGHTLY_TESTS = [
@@ -48,7 +48,7 @@ export const SLOW_TESTS = [
   ...LONE_TESTS,
   SUITE_TESTS,
   "integration/extensions/{management,prometheus}/**/*.test.ts",
-  ...MIXED_TESTS,
+  ...RELEASED_TESTS,
   "integration/system/{leases,platforms,record,rolling-restart,shutdown}/**/*.test.ts",
 ];
 
@@ -69,6 +69,9 @@ export const SCAFFOLDED_TESTS = "packages/create-discovery/with-backend/**/*.tes
 
 /** If this variable is set, vitest leaves out {@link NIGHTLY_TESTS}. */
 export const WITHOUT_NIGHTLY_VARIABLE = "ROLLCALL_WITHOUT_NIGHTLY";
+
+/** The tests that this run leaves out. */
+export const LEFT_TO_NIGHTLY = process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [];
 
 export const isIn = (group: readonly string[], file: string) => group.some((pattern) => matchesGlob(file, pattern));
 
