@@ -17,6 +17,21 @@ describe(`a new cluster of ${NODES} nodes`, () => {
     expect(pairs(systems)).toBeLessThan(4 * NODES);
   });
 
+  it("sends its contact point few messages when one more node joins", async () => {
+    await using world = new Simulation();
+    const systems = await world.form(NODES);
+    await world.clock.advance(10_000);
+    const { cluster } = systems[0] as ClusterSystem;
+    const received = () => cluster.explain().associations.receivedFrames;
+    const before = received();
+    const late = await world.start();
+    await world.clock.settle(late.cluster.join(cluster.self.address));
+    await world.clock.advance(2_000);
+    expect(late.cluster.situation.code).toBe("UP");
+    // Each member reports twice to the contact point, which is the leader.
+    expect(received() - before).toBeLessThan(2.75 * NODES);
+  });
+
   it("opens few connections when it suspects a node that stalls", async () => {
     await using world = new Simulation();
     const systems = await world.form(NODES);

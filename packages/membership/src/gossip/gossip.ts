@@ -347,16 +347,13 @@ export class Gossip {
   }
 
   #round(now: number): void {
-    const { isOverloaded, options, send } = this.#context;
+    const { send } = this.#context;
     const { digest } = this.#table;
     this.#rounds++;
     // The report that the leader awaits may have been lost, so it asks again.
     const missing = this.#unreported();
     if (missing !== undefined) send([missing.node], { kind: "digest", digest, answer: "always" });
-    // Leave out most rounds under overload. They would find only differences whose pushes are still under way.
-    if (isOverloaded?.() && now < this.#comparedAt + BATCH_ROUNDS * options.intervalMs) return;
-    this.#comparedAt = now;
-    const peer = this.#peerForRound();
+    const peer = this.#peerForRound(now);
     if (peer !== undefined) send([peer], { kind: "digest", digest, answer: "different" });
   }
 
@@ -370,11 +367,17 @@ export class Gossip {
   }
 
   /** Soon after a change, and while many connections are missing, repairs use connected peers. At rest, every member has its turn. */
-  #peerForRound(): UniqueNode | undefined {
-    const { isConnected, random } = this.#context;
+  #peerForRound(now: number): UniqueNode | undefined {
+    const { isConnected, isOverloaded, options, random } = this.#context;
     const peers = this.#livingPeers();
     const connected = peers.filter((node) => isConnected(node.id));
-    if (connected.length > 0 && (this.#trickle.restless || peers.length - connected.length > MANY_DIALS)) {
+    const isSparse = peers.length - connected.length > MANY_DIALS;
+    // Leave out most rounds if they would bury a node. With few connections, the rounds of all members go to the contact
+    // points and the leader. Beyond `directPushMembers`, pushes miss some members, so these rounds are needed.
+    const isCostly = isOverloaded?.() || (isSparse && peers.length <= options.directPushMembers);
+    if (isCostly && now < this.#comparedAt + BATCH_ROUNDS * options.intervalMs) return undefined;
+    this.#comparedAt = now;
+    if (connected.length > 0 && (this.#trickle.restless || isSparse)) {
       return connected[Math.floor(random() * connected.length)];
     }
     const id = this.#peers.next(
