@@ -24,6 +24,9 @@ export function toError(name: string, path: string, problem: Problem): Discovery
     cause: problem,
     ...(mayReturn && { retryable: true }),
   });
+  // SQLite rolls back after these two. An I/O error can follow the commit.
+  if (["EROFS", "ENOSPC"].includes(NAMES[(problem.errcode ?? 0) & 255] ?? ""))
+    return Object.assign(error, { isReadOnly: true });
   return problem.isRejected ? Object.assign(error, { isRejected: true }) : error;
 }
 

@@ -390,6 +390,7 @@ describe("an error", () => {
     // Permissions do not stop root. SQLite does not write to a file with an unknown write version in its header.
     writeFileSync(path, readFileSync(path).fill(3, 18, 19));
     await expect(open().claim([alice])).rejects.toMatchObject(failure("FORBIDDEN", "is read-only"));
+    await expect(open().claim([alice])).rejects.toMatchObject({ isReadOnly: true });
   });
 
   it("in the middle of a commit undoes all of it", async () => {

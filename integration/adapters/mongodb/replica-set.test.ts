@@ -93,6 +93,18 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     expect(await store.read?.([ID])).toEqual([{ version: write.version + 1, state: "once", alarms: [] }]);
   });
 
+  // "setUserWriteBlockMode": it blocks the writes to the whole replica set.
+  it("a commit says that it has changed nothing while writes are blocked", async () => {
+    await using store = mongodbStore({ url: set.url("blocked"), timeoutMs: 30_000 });
+    const write = await prepare(store, "refused");
+    const primary = await set.primary();
+    await primary.admin({ setUserWriteBlockMode: 1, global: true });
+    onTestFinished(async () => void (await primary.admin({ setUserWriteBlockMode: 1, global: false })));
+    await expect(store.commit([write])).rejects.toMatchObject({ isReadOnly: true });
+    await expect(store.claim([ID])).rejects.toMatchObject({ isReadOnly: true });
+    expect(await store.read?.([ID], { acceptsReplica: true })).toMatchObject([{ version: write.version }]);
+  });
+
   // 'Read Concern "linearizable"': only a primary has this level.
   it("only an export reads from a secondary", async () => {
     await using store = mongodbStore({ url: set.url("exported"), timeoutMs: 30_000 });

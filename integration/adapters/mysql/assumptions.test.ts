@@ -304,6 +304,8 @@ for (const program of [mariadb, mysql]) {
         const error = await failureOf(Promise.resolve(ask()));
         expect(error).toMatchObject({ code: "UNAVAILABLE", message: expect.stringMatching(/read-only.*primary/) });
       }
+      await expect(store.commit([write])).rejects.toMatchObject({ isReadOnly: true });
+      expect(await store.read?.([idOf("a")], { acceptsReplica: true })).toMatchObject([{ version: write.version }]);
       await server.run("SET GLOBAL read_only = OFF");
       expect(await store.commit([write])).toEqual(["ok"]);
     });

@@ -40,6 +40,17 @@ describe.skipIf(!postgres)("postgresStore", async () => {
     return storeWith({ url: server.url({ name: "orders", secret: "secret" }), tablePrefix });
   };
 
+  it("says that a read-only database has changed nothing, and still reads from it", async () => {
+    const writes = await writesTo(await storeAfter(""), [cart(1)], { state: "1" });
+    const options = encodeURIComponent("-c default_transaction_read_only=on");
+    const store = storeWith({
+      url: `${server.url({ name: "orders", secret: "secret" })}?options=${options}`,
+      tablePrefix: `t${count}`,
+    });
+    await expect(store.commit(writes)).rejects.toMatchObject({ isReadOnly: true });
+    expect(await store.read?.([cart(1)], { acceptsReplica: true })).toMatchObject([{ version: writes[0]?.version }]);
+  });
+
   it.each(Object.entries(REFUSALS))("reports a refusal by %s as a rejection, without the state", async (_, sql) => {
     const store = await storeAfter(sql);
     const writes = await writesTo(store, [cart(1), cart(2)], { state: "1" });

@@ -3,6 +3,9 @@ import type { ServerDescription } from "mongodb";
 
 type Rule = readonly [pattern: RegExp, code: DiscoveryErrorCode, advice: string];
 
+/** `UserWritesBlocked`, with which a server protects a disk that is nearly full, and `OutOfDiskSpace`. */
+export const takesNoWrites = (code: unknown): boolean => code === 371 || code === 14031;
+
 /** For the code, the name and the message of an error, with spaces between them. The first one that matches counts. */
 const RULES: readonly Rule[] = [
   [
@@ -29,6 +32,7 @@ const RULES: readonly Rule[] = [
   [/^(85|86|166) /, "MISCONFIGURED", "Another program uses this collection. Set the option collectionPrefix"],
   [/A state has/, "UNAVAILABLE", "Keep less in this actor, and lower its maxStorageBytes"],
   [/rejected a document/, "UNAVAILABLE", "Look for a validator or a unique index that was added to the collection"],
+  [/^(371|14031) /, "UNAVAILABLE", "The server takes no writes. Check its disk, and setUserWriteBlockMode"],
   [/was overtaken/, "UNAVAILABLE", "The node loads these records again"],
   [
     /^(64|100) /,
@@ -86,7 +90,14 @@ function causeOfEach(servers: ReadonlyMap<string, Partial<ServerDescription>> | 
 /** Describes an error of the driver. The cause has only its message and code, because the rest can quote documents. */
 export function toMongodbError(thrown: unknown, name: string, address: string): DiscoveryError {
   if (isDiscoveryError(thrown)) return thrown;
-  const { code = "", isRejected, message = thrown, name: kind = "", reason } = Object(thrown);
+  const {
+    code = "",
+    isReadOnly = takesNoWrites(code),
+    isRejected,
+    message = thrown,
+    name: kind = "",
+    reason,
+  } = Object(thrown);
   // A refusal repeats the command.
   const said = String(message)
     .replace(/(to execute command) \{ (\w+): ("[^"]*").*/s, "$1 $2 on $3")
@@ -100,5 +111,5 @@ export function toMongodbError(thrown: unknown, name: string, address: string): 
     adapter: name,
     cause,
   });
-  return Object.assign(error, isRejected === true && { isRejected });
+  return Object.assign(error, isRejected === true && { isRejected }, isReadOnly === true && { isReadOnly });
 }

@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import type { Document } from "mongodb";
 import { isAboutContent, type Requests } from "../client/collection.js";
+import { takesNoWrites } from "../client/failures.js";
 import { idOf, NOW_IF_EMPTY, nameOf } from "./documents.js";
 
 const MIB = 1_048_576;
@@ -31,9 +32,11 @@ export async function commit(
   const results = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? outcome.value : []));
   const errors = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [outcome.reason] : []));
   if (errors.length === 0) return results;
-  const isRejected =
-    !results.includes("ok") && errors.every(({ applied, code }) => applied === 0 && isAboutContent(code));
-  throw Object.assign(errors[0], { isRejected });
+  const isUnchanged = !results.includes("ok") && errors.every(({ applied }) => applied === 0);
+  throw Object.assign(errors[0], {
+    isRejected: isUnchanged && errors.every(({ code }) => isAboutContent(code)),
+    isReadOnly: isUnchanged && errors.every(({ code }) => takesNoWrites(code)),
+  });
 }
 
 /** @throws Error with `isRejected` if a state cannot be stored */

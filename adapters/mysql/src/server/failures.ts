@@ -116,5 +116,6 @@ export function toMysqlError(
   const advice = rule[2].replace("$GRANT", tables.grantSql).replace("$TABLES", tables.statements.join("; "));
   const cause = Object.assign(new Error(said), code && { code });
   const error = new DiscoveryError(rule[1], `${name}: ${address}: ${said}. ${advice}.`, { adapter: name, cause });
+  if (isReadOnly(thrown) || code === "ER_RECORD_FILE_FULL") return Object.assign(error, { isReadOnly: true });
   return Object.assign(error, (isOfData || code === "ER_NET_PACKET_TOO_LARGE") && { isRejected: true });
 }

@@ -56,6 +56,7 @@ export function storeOn(
   const tables = storeTables(checked.tablePrefix);
   const [alarms, states] = tables.names;
   const records = new Records(tables, acceptsReplica);
+  const ofReplica = new Records(tables, true);
   const known = { hasTables: false };
   const ordinary = requestsOn(pool, { ...checked, name, tables, connections: Infinity, isUrgent: false }, known);
   const urgent = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true }, known);
@@ -113,7 +114,8 @@ export function storeOn(
     timeoutMs: Math.floor((4 * checked.timeoutMs) / 3),
     claim: (ids, asked) =>
       run(asked, ids, (session) => records.claim(session, ids, asked)).catch(blameLocked(ids, asked)),
-    read: (ids, asked) => run(asked, ids, (session) => records.read(session, ids, asked.maxBytes)),
+    read: (ids, asked) =>
+      run(asked, ids, (session) => (asked.acceptsReplica ? ofReplica : records).read(session, ids, asked.maxBytes)),
     commit: (writes, asked) =>
       run(
         asked,

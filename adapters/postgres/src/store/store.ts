@@ -164,8 +164,10 @@ export function storeOn(
       const skipped = new Error("A record was rejected without an error");
       throw Object.assign(toPostgresError(skipped, server), { isRejected: true });
     },
-    read: async (ids, request) =>
-      (await transact(request, readQuery(tables, ids, request.maxBytes, !acceptsReplica))).rows.map(recordOf),
+    async read(ids, request) {
+      const needsPrimary = !acceptsReplica && !request.acceptsReplica;
+      return (await transact(request, readQuery(tables, ids, request.maxBytes, needsPrimary))).rows.map(recordOf);
+    },
     async commit(writes, request) {
       // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
       // But it could still create a record that has been removed by then.
@@ -183,7 +185,9 @@ export function storeOn(
     collections: async (request) => (await list(request, collectionsQuery(tables))).map(({ name }) => name as string),
     async peek(ids, request) {
       const states = ids.map((): string | null => null);
-      const { rows } = await transact(request, peekQuery(tables, ids));
+      const query = peekQuery(tables, ids);
+      // A new host peeks at actors to open its connections. The first kept plan of each takes a further round trip.
+      const { rows } = await transact(request, ids.every(isOfNodes) ? query : { ...query, prepared: [query.text] });
       for (const { place, state } of rows) states[Number(place)] = state as string | null;
       return states;
     },

@@ -17,6 +17,8 @@ import { warnIfUnnamed } from "./unnamed-database.js";
 const CLOSED = /^(57P0[125]|ECONNRESET|EPIPE)|Connection terminated|not queryable|server conn crashed/;
 /** `lock_not_available`. The transaction is rolled back. */
 export const LOCK_TIMEOUT = "55P03";
+const READ_ONLY = "25006";
+const DISK_FULL = "53100";
 /** More than the idle connections of a usual pool, which may all be closed. */
 const MAX_RETRIES = 32;
 /** Others cannot hold all strings, so one key would fail the batch of many. `SQL_ASCII` keeps the bytes as they are. */
@@ -26,7 +28,7 @@ const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
 /**
  * Runs a query as one transaction, and returns its result. Errors are DiscoveryErrors, with `isRejected` if the server
- * has refused some of the records.
+ * has refused some of the records, and with `isReadOnly` if it takes no writes.
  *
  * @param isProof says whether the result of a repeated query proves that the interrupted one had no effect
  */
@@ -114,7 +116,10 @@ export function transactionsOn(sessionsFor: (query: Query) => Sessions, server: 
       } catch (error) {
         const rejection = isSent && rejectionOf(error);
         if (rejection) throw Object.assign(toPostgresError(rejection, server), { isRejected: true });
-        const { code = "", message } = Object(error) as { code?: string; message?: string };
+        const { code = "", message, severity } = Object(error) as Partial<Record<string, string>>;
+        // A full disk under the WAL is a `PANIC`, which can follow the commit.
+        const isRefused = code === READ_ONLY || (code === DISK_FULL && severity === "ERROR");
+        if (isRefused && !interruption) throw Object.assign(toPostgresError(error, server), { isReadOnly: true });
         const isClosed = isConnected && CLOSED.test(`${code} ${message}`);
         const isDropped = isSent && code === "42P01";
         if (isClosed) interruption = error;

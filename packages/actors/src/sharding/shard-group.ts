@@ -155,6 +155,12 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return term?.state() === "waiting";
   }
 
+  /** @internal The duration of a request to the store, in milliseconds. */
+  get storeLatencyMs(): number {
+    const store = this.type.storage?.store;
+    return (store && this.storage?.node.sessionOf(store).tenure.latencyMs) ?? 0;
+  }
+
   /** @internal Whether new tasks and workers wait for the next owner. */
   get holdsTasks(): boolean {
     return this.isLeaving || this.#drainsTasks;

@@ -9,6 +9,7 @@ import { LiveBytes } from "./io/live-bytes.js";
 import type { StoreQueue } from "./io/store-queue.js";
 import { RenamedTypes } from "./records/renamed-types.js";
 import { IdentityProbes } from "./session/identity/identity-probes.js";
+import { LockHandover } from "./session/lock-handover.js";
 import { StoreSession } from "./session/store-session.js";
 import { Witnesses } from "./session/witnesses.js";
 
@@ -50,6 +51,7 @@ export class NodeStorage {
   /** Tells the owner of a key of its alarm. */
   readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
+  readonly #handover: LockHandover;
   readonly #probes: IdentityProbes;
   readonly #quiet: QuietTime;
   #ids = 0;
@@ -91,6 +93,9 @@ export class NodeStorage {
     this.lone = new IsolatedAttempt(clock);
     this.suspected = new SuspectedAlarms(services);
     this.#witnesses = new Witnesses(services, () => this.#sessions.values());
+    this.#handover = new LockHandover(services, (request) =>
+      [...this.#sessions.values()].flatMap(({ holds }) => holds.cede(request)),
+    );
     this.#probes = new IdentityProbes(services, (owner) => {
       const sessions = [...this.#sessions.values()];
       return sessions.find((session) => [...session.tenants].some(({ name }) => name === owner))?.requests;
@@ -128,6 +133,7 @@ export class NodeStorage {
         services: this.#services,
         live: this.live,
         probes: this.#probes,
+        handover: this.#handover,
         witnesses: this.#witnesses,
         onStaleListings: () => this.#listAlarmsAgain(),
       });

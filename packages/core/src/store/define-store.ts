@@ -120,6 +120,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
           ...(maxBytes !== undefined && { maxBytes }),
           ...(logger && { logger }),
           ...savings,
+          ...(method === "read" && request?.acceptsReplica && { acceptsReplica: true }),
         }),
       )
         .then(resolve, (error) => reject(toDiscoveryError(error, name)))

@@ -6,6 +6,11 @@ export function blameOf(error: unknown): { readonly isRejected: boolean; readonl
   return { isRejected: isRejected === true, locked: Array.isArray(locked) ? locked : [] };
 }
 
+/** Whether a request has changed nothing, because the database takes no writes. */
+export function isReadOnly(error: unknown): boolean {
+  return (Object(error).isReadOnly ?? Object(Object(error).cause).isReadOnly) === true;
+}
+
 /** Whether a store has failed as a whole, in a way that can soon pass: an election, a restart, new credentials. */
 export function isInterruption(error: unknown): boolean {
   const { isRejected, locked } = blameOf(error);

@@ -7,6 +7,8 @@
  *
  * If `claim` or `commit` has changed nothing because of some of its records, only their actors need fail. Its error then has
  * `locked`, the ids that something else keeps locked; or `isRejected: true`, and the request is repeated in parts.
+ * If it has certainly changed nothing because the database takes no writes, as with a full disk, its error has
+ * `isReadOnly: true`. Running keys then stay readable.
  */
 export interface Store extends Partial<AsyncDisposable> {
   /** Mechanism and place, such as `postgres(orders)`. Appears in logs and in `cluster.explain()`. */
@@ -60,6 +62,8 @@ export interface LoadRequest extends StoreRequest {
    * caller then asks again for the other ids; a claim may have raised their versions. Default: no limit.
    */
   readonly maxBytes?: number | undefined;
+  /** For `read`: the caller checks the versions, so a read-only server or a replica may respond. Default: false. */
+  readonly acceptsReplica?: boolean | undefined;
 }
 
 /** A store may ignore both members. They save the writes that a load does not need. */

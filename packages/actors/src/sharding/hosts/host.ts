@@ -32,6 +32,7 @@ export class Host implements StorageHost {
   #endRest: (() => void) | undefined;
   #wasCordoned = false;
   #hasTimer = false;
+  #isPreparing = false;
   #reviews = 0;
 
   constructor(services: ActorServices, options: HostOptions) {
@@ -71,6 +72,11 @@ export class Host implements StorageHost {
 
   setMismatch(hasMismatch: boolean): void {
     this.#machine.hasMismatch = hasMismatch;
+    this.#review();
+  }
+
+  setPreparing(isPreparing: boolean): void {
+    this.#isPreparing = isPreparing;
     this.#review();
   }
 
@@ -147,7 +153,12 @@ export class Host implements StorageHost {
     const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
     const from = this.#machine.offersFrom(this.#hasProvenHost(), mayOwn, now);
     this.#wasCordoned = this.isCordoned || (this.#wasCordoned && this.#options.mayReturn?.() === false);
-    return this.#wasCordoned ? Math.max(from, now + POLL_MS) : from;
+    return this.#wasCordoned || (this.#isPreparing && this.#hasOtherOffer()) ? Math.max(from, now + POLL_MS) : from;
+  }
+
+  #hasOtherOffer(): boolean {
+    const hosts = passingHosts(this.#services, this.#options.hostsKey, false);
+    return this.#accepts(hosts.filter((id) => id !== this.#services.node.self.id));
   }
 
   #hasProvenHost(): boolean | undefined {

@@ -12,7 +12,11 @@ const PATIENCE_MS = 500;
 const BACKOFF_MS = 5_000;
 
 export interface MovingShard {
-  readonly host: ActivationHost & { readonly isTenureLate?: boolean; readonly isCordoned?: boolean };
+  readonly host: ActivationHost & {
+    readonly isTenureLate?: boolean;
+    readonly isCordoned?: boolean;
+    readonly storeLatencyMs?: number;
+  };
   readonly machine: OwnershipMachine;
   readonly residents: ReadonlyMap<string, Activation>;
   /** Packs the states for the next owner. @returns false if they have to stay */
@@ -195,7 +199,9 @@ export class ShardMove {
     }
     if (this.#keptFor === undefined) {
       // Wait longer for hooks with each failed attempt. They are often slow in all actors, and then only time helps.
-      const patienceMs = inCalls.length > 0 ? PATIENCE_MS : backoffMs(this.#failures, PATIENCE_MS);
+      // An actor that stops may also need its commit in flight, and one more. Loading the others again is no faster.
+      const hooksMs = Math.max(backoffMs(this.#failures, PATIENCE_MS), 3 * (host.storeLatencyMs ?? 0));
+      const patienceMs = inCalls.length > 0 ? PATIENCE_MS : hooksMs;
       // Postpone a slow attempt, unless the other actors could not handle calls here either.
       const canServe = !host.isTenureLate && !host.isCordoned;
       if (host.type.single === undefined && this.#slowForMs() >= patienceMs && canServe) this.postpone();

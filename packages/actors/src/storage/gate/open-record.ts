@@ -7,6 +7,8 @@ export interface Commits {
   readonly name: string;
   /** The error of the last request, until one succeeds. */
   readonly problem: string | undefined;
+  /** @internal Whether that error says that the store takes no writes. */
+  readonly isReadOnly?: boolean;
   /** The writer is asked for its write when the next commit begins. */
   write(writer: Writer): void;
   /** Changes the number of outputs that wait. */
@@ -19,4 +21,6 @@ export interface OpenRecord extends StoredRecord {
   readonly shard: number;
   readonly permit: Permit;
   readonly commits: Commits;
+  /** @internal Set if the state and the alarms of this version have to be read again. */
+  readonly isUnread?: boolean;
 }

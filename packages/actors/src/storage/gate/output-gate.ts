@@ -24,6 +24,8 @@ import type { Sections } from "./sections.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
+  /** Set for the response to a call. */
+  readonly isOver?: boolean;
   release(): void;
   refuse(error: unknown): void;
 }
@@ -31,6 +33,7 @@ interface Output {
 interface WriteInFlight {
   readonly outputs: Output[];
   readonly hasAlarms: boolean;
+  readonly guard: RecordGuard | undefined;
   readonly state: RecordWrite["state"];
   /** Set if the write leaves the state unchanged. */
   readonly knowsState: ((state: string | null) => boolean) | undefined;
@@ -128,7 +131,7 @@ export class Turn implements CallEnd, Output, OutputScope {
     this.isOver = true;
     this.gate.undo(this);
     const release = () => this.#end.fail(this.#hasCommitted ? committed(thrown) : thrown);
-    this.gate.hold({ release, refuse: (error) => this.refuse(error) });
+    this.gate.hold({ isOver: true, release, refuse: (error) => this.refuse(error) });
   }
 
   release(): void {
@@ -181,6 +184,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly contents: Contents;
   /** @internal What queries read. Only declared, so that actors without queries have no such field. */
   declare protected queried: ConfirmedContents | undefined;
+  /** @internal Whether a write waits because the store takes none. Only declared, like `queried`. */
+  declare protected isRefused: boolean | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
@@ -252,13 +257,18 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return this.#isStoredEmpty && this.#mayCommit() && this.permit.state() === "valid";
   }
 
-  /** Set if the writes that have failed were never sent. The next instance can start from this record. */
+  /** Set if the writes that have failed were refused or never sent. The next instance can start from this record. */
   get confirmed(): OpenRecord | undefined {
     return this.#dropped && this.#confirmed;
   }
 
   get hasGivenUp(): boolean {
     return !this.#mayCommit();
+  }
+
+  /** @internal */
+  get isWriting(): boolean {
+    return this.#inFlight !== undefined;
   }
 
   get nextCost(): number {
@@ -472,7 +482,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.queried?.writing();
     const { id, shard } = this;
     const knowsState = state === undefined ? this.contents.rememberValues() : undefined;
-    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, state, knowsState };
+    this.#inFlight = { outputs, hasAlarms: alarms.length > 0, guard: this.#guard, state, knowsState };
     this.#confirmed = undefined;
     const guard = this.#guard;
     // Drop the guard once a write creates the record. Checking the state is enough: a record with alarms has one.
@@ -525,7 +535,32 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   notWritten(why: string): void {
-    this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
+    this.#fail(this.#describeWrites(why));
+  }
+
+  /** @internal */
+  refused(): void {
+    if (this.#due !== "nothing" || this.#inFlight !== undefined) this.isRefused = true;
+  }
+
+  /** @internal */
+  unchanged(): void {
+    if (!this.#mayCommit()) return;
+    this.#confirmed ??= { ...this.#recordWith({ state: null, alarms: [] }), isUnread: !this.#isStoredEmpty };
+  }
+
+  /** @internal Fails the responses that wait for a commit. The writes and the other outputs go on waiting. */
+  protected failResponses(why: string): void {
+    for (const outputs of [this.#inFlight?.outputs ?? [], this.#next]) {
+      const responses = outputs.filter(({ isOver }) => isOver);
+      if (responses.length === 0) continue;
+      for (const output of outputs.splice(0)) if (!output.isOver) outputs.push(output);
+      this.#refuse(responses, new Refusal("NOT_CONFIRMED", this.#describeWrites(why), { actor: this.name }));
+    }
+  }
+
+  #describeWrites(why: string): string {
+    return `The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`;
   }
 
   #fail(message: string): void {
@@ -581,22 +616,19 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #commitSoon(due: "write" | "removal"): void {
     if (this.#phase !== "running") return;
     if (this.#due !== "removal") this.#due = due;
+    if (this.#commits.isReadOnly) this.refused();
     this.#isKnownOpen = false;
     this.#commits.write(this);
   }
 
   #rememberRecord(): void {
-    const { contents, id, permit, shard } = this;
-    if (!this.isOpen() || contents.isDeferred) return;
-    this.#confirmed ??= {
-      ...contents.toRecord(),
-      id,
-      shard,
-      version: this.#version,
-      guard: this.#guard,
-      permit,
-      commits: this.#commits,
-    };
+    if (this.isOpen() && !this.contents.isDeferred) this.#confirmed ??= this.#recordWith(this.contents.toRecord());
+  }
+
+  #recordWith(stored: Pick<OpenRecord, "alarms" | "state">): OpenRecord {
+    const { id, permit, shard } = this;
+    const guard = this.#inFlight?.guard ?? this.#guard;
+    return { ...stored, id, shard, version: this.#version, guard, permit, commits: this.#commits };
   }
 
   #mayCommit(): boolean {

@@ -1,5 +1,5 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
-import type { Ranking } from "@rollcall/core/internal";
+import { queueMicrotask, type Ranking } from "@rollcall/core/internal";
 import {
   type ActorCell,
   type ActorServices,
@@ -60,6 +60,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly cell: ActorCell;
   /** The longest timeout of the calls whose writes wait. */
   timeoutMs: number | undefined;
+  /** @internal Set while the instance stays for a task, although the store refuses its writes. */
+  declare private isOutlasting: boolean | undefined;
   readonly #footprint = new Footprint();
   #attempts: AlarmAttempts | undefined;
   #sectionTasks: SectionTasks | undefined;
@@ -171,7 +173,33 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.#type.live.written(this);
   }
 
+  /**
+   * @internal
+   * A task cannot start again while the store takes no writes. So its instance stays, and keeps its writes for later.
+   * Without queries, the key can only be read in a new instance, and a call that waits goes first.
+   */
+  outlasts(why: string): boolean {
+    const { cell } = this;
+    if (!(this.hasTasks || this.isOutlasting) || !this.isRefused || this.failure !== undefined) return false;
+    if (cell.isStopping || cell.isInProgress || this.permit.isOverdue) return false;
+    if (this.queried === undefined && cell.waiting > 0) return false;
+    this.isOutlasting = true;
+    this.failResponses(why);
+    cell.release();
+    return true;
+  }
+
+  override written(version?: number): void {
+    if (this.isRefused) {
+      this.isRefused = this.isOutlasting = false;
+      queueMicrotask(() => this.cell.release());
+    }
+    super.written(version);
+  }
+
   holdsCalls(): boolean {
+    // A call would see the refused writes, and fail with them. If they fail, the next instance handles the call.
+    if (this.isRefused && !(this.isOutlasting && this.queried)) return true;
     if (this.#type.live.holds(this) || this.#sectionTasks?.holdsCalls() === true) return true;
     if (this.permit.state() !== "waiting") return false;
     this.permit.wait(this);
@@ -215,6 +243,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
   begin(end: CallEnd): Turn | null {
     const { queue } = this;
     if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
+    if (this.isOutlasting) {
+      const what = `${titleOf(this.name)} handles only queries until ${queue?.name} takes its writes again.`;
+      end.fail(new Refusal("STORE_UNAVAILABLE", `${what} ${queue?.problem ?? ""}`.trim(), { actor: this.name }));
+      return null;
+    }
     if (queue === undefined || queue.waiting === 0) return new Turn(this, end);
     const { mailboxSize } = this.#type.services.node.settings;
     if (queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);

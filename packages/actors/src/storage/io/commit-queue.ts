@@ -1,9 +1,10 @@
-import { type Clock, describeThrown, type Timer } from "@rollcall/core";
-import { blameOf } from "@rollcall/core/internal";
+import { type Clock, DeadlineTimer, describeThrown, type Timer } from "@rollcall/core";
+import { blameOf, isReadOnly } from "@rollcall/core/internal";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES } from "./batch-limits.js";
 import { isTimeout, isTransient, type Judge } from "./failed-requests.js";
 import { type Outage, patienceOf } from "./outage.js";
+import { RequestWindow } from "./request-window.js";
 import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
 /** After timeouts, the cost of a commit shrinks down to this. */
@@ -16,7 +17,7 @@ export interface CommitQueueContext {
   readonly callTimeoutMs: number;
   /**
    * From so many writes on, two commits share them. The process then prepares one while the database works on the
-   * other.
+   * other. If it is infinite, commits never overlap.
    */
   readonly splitWrites: number;
   readonly commit: (writes: readonly RecordWrite[], bytes: number) => Promise<readonly WriteResult[]>;
@@ -24,7 +25,7 @@ export interface CommitQueueContext {
 }
 
 /**
- * One or two commits are in flight; the next ones take what has gathered meanwhile. So there is no timer to tune: a
+ * One or two commits are in flight, or a few on a distant store; the next ones take what has gathered meanwhile. So a
  * lone write waits for nothing, and many writes share a commit. During an outage, no write is sent.
  */
 export class CommitQueue {
@@ -36,12 +37,14 @@ export class CommitQueue {
   #queuedAt = 0;
   /** Set while a commit is scheduled. */
   #committing: Timer | undefined;
-  readonly #inFlight = { commits: 0, writes: 0 };
+  readonly #inFlight = new RequestWindow();
+  readonly #opening: DeadlineTimer;
   #maxCost = BATCH_BYTES;
   #isStopped = false;
 
   constructor(context: CommitQueueContext) {
     this.#context = context;
+    this.#opening = new DeadlineTimer(context.clock, () => this.#commitSoon());
   }
 
   /** The writer is asked for its write when the next commit begins. */
@@ -54,6 +57,7 @@ export class CommitQueue {
   stop(): void {
     this.#isStopped = true;
     this.#committing?.cancel();
+    this.#opening.stop();
     this.#writers.clear();
   }
 
@@ -90,10 +94,9 @@ export class CommitQueue {
   async repeat(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
     const waits = taken.map(async (each) => {
       const again = afterFailure(each, error, begunAt);
-      const { unknown, write, writer } = again;
+      const { unknown, writer } = again;
       // Do not repeat the removal of an empty record: no caller waits for it, and it would delay a move.
-      const isRemoval = write.isLast && write.state === undefined && write.guard === undefined && !each.isReclaimed;
-      const isWorthIt = writer.fenced === undefined && !isRemoval;
+      const isWorthIt = writer.fenced === undefined && !isRemoval(each);
       if (isWorthIt && isTransient(error) && (await this.#wait(writer, unknown.since, unknown.failures)))
         return [again];
       writer.notWritten(unknownOutcome(error), error);
@@ -114,6 +117,30 @@ export class CommitQueue {
     });
     const left = (await Promise.all(waits)).flat();
     if (left.length > 0) await this.send(left);
+  }
+
+  /** Repeats writes that the store has refused, when it takes writes again. */
+  async #repeatRefused(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
+    const left: TakenWrite[] = [];
+    const waits = taken.map(async (each) => {
+      const { failures = 0, since = begunAt } = each.locked ?? {};
+      if (await this.#awaitWritable(each.writer, error, since, failures + 1))
+        left.push({ ...each, locked: { since, failures: failures + 1 } });
+    });
+    await Promise.all(waits);
+    if (left.length > 0) await this.send(left);
+  }
+
+  /** For a writer whose record is certainly unchanged. @returns false if its write has failed */
+  async #awaitWritable(writer: Writer, error: unknown, since: number, failures: number): Promise<boolean> {
+    writer.refused?.();
+    if (await this.#wait(writer, since, failures)) return true;
+    while (!this.#isStopped && writer.outlasts?.(unknownOutcome(error))) {
+      if (await this.#wait(writer, this.#context.clock.now(), Infinity)) return true;
+    }
+    writer.unchanged?.();
+    writer.notWritten(notStored(error), error);
+    return false;
   }
 
   /** Fails repeated writes shortly before their calls time out, because a timeout tells the callers no reason. */
@@ -150,24 +177,34 @@ export class CommitQueue {
   async #hold(writer: Writer, error: unknown): Promise<void> {
     if (writer.fenced !== undefined) return;
     this.#writers.delete(writer);
-    if (this.#held.has(writer)) return;
+    const isRefused = isReadOnly(error);
+    // The write in flight has a wait of its own, and its writer returns to the queue afterwards.
+    if (this.#held.has(writer) || (isRefused && writer.isWriting)) return;
     this.#held.add(writer);
-    const works = await this.#wait(writer, this.#queuedAt, 0);
+    const works = await (isRefused
+      ? this.#awaitWritable(writer, error, this.#queuedAt, 0)
+      : this.#wait(writer, this.#queuedAt, 0));
     this.#held.delete(writer);
     if (works) this.write(writer);
-    else writer.notWritten(unknownOutcome(this.#context.outage.error ?? error), error);
+    else if (!isRefused) writer.notWritten(unknownOutcome(this.#context.outage.error ?? error), error);
   }
 
   #mayCommit(): boolean {
-    const { commits, writes } = this.#inFlight;
-    const hasRoom = commits === 0 || (commits === 1 && writes + this.#writers.size >= this.#context.splitWrites);
-    return hasRoom && this.#writers.size > 0 && !this.#isStopped;
+    const { clock, splitWrites } = this.#context;
+    const { entries, requests } = this.#inFlight;
+    if (this.#writers.size === 0 || this.#isStopped) return false;
+    if (requests === 0 || (requests === 1 && entries + this.#writers.size >= splitWrites)) return true;
+    if (splitWrites === Infinity || this.#maxCost < BATCH_BYTES) return false;
+    const now = clock.now();
+    const opensAt = this.#inFlight.opensAt(this.#writers.size, now);
+    if (opensAt > now) this.#opening.ringBy(opensAt);
+    return opensAt <= now;
   }
 
   async #commit(): Promise<void> {
     const writes: TakenWrite[] = [];
     const inFlight = this.#inFlight;
-    const all = inFlight.writes + this.#writers.size;
+    const all = inFlight.entries + this.#writers.size;
     const most = Math.min(all < this.#context.splitWrites ? all : all / 2, BATCH_ENTRIES);
     let cost = 0;
     for (const writer of this.#writers) {
@@ -179,11 +216,9 @@ export class CommitQueue {
     }
     if (writes.length === 0) return;
     this.#queuedAt = this.#context.clock.now();
-    inFlight.commits++;
-    inFlight.writes += writes.length;
+    const request = inFlight.sent(writes.length, this.#queuedAt);
     await this.send(writes);
-    inFlight.commits--;
-    inFlight.writes -= writes.length;
+    inFlight.ended(request, this.#context.clock.now());
     this.#commitSoon();
   }
 
@@ -193,17 +228,35 @@ export class CommitQueue {
       const cost = taken.reduce((sum, each) => sum + each.cost, 0);
       this.#maxCost = Math.max(Math.min(this.#maxCost, cost) / 4, LEAST_COST);
     }
-    if (!areToBlame) void this.repeat(failed, error, begunAt);
+    if (isReadOnly(error)) {
+      void this.#repeatRefused(failed.filter(isUntouched), error, begunAt);
+      void this.repeat(
+        failed.filter((each) => !isUntouched(each)),
+        error,
+        begunAt,
+      );
+    } else if (!areToBlame) void this.repeat(failed, error, begunAt);
     else if (blameOf(error).locked.length > 0) void this.#awaitUnlock(failed, error, begunAt);
     else for (const each of failed) refuse(each, error);
     for (const part of again)
-      await this.send(areToBlame ? part : part.map((each) => afterFailure(each, error, begunAt)));
+      await this.send(areToBlame || isReadOnly(error) ? part : part.map((each) => afterFailure(each, error, begunAt)));
   }
 }
 
 /** Fails a write that the store has rejected in this attempt. An earlier attempt may still have been applied. */
 function refuse({ unknown, writer }: TakenWrite, error: unknown): void {
-  writer.notWritten(unknown ? unknownOutcome(error) : `they are not stored: ${describeThrown(error)}`, error);
+  writer.notWritten(unknown ? unknownOutcome(error) : notStored(error), error);
+}
+
+const notStored = (error: unknown) => `they are not stored: ${describeThrown(error)}`;
+
+/** Whether no earlier attempt can have changed the record of an instance. `repeat` gives a removal up at once. */
+function isUntouched(taken: TakenWrite): boolean {
+  return taken.writer.unchanged !== undefined && !taken.unknown && !taken.isReclaimed && !isRemoval(taken);
+}
+
+function isRemoval({ isReclaimed, write }: TakenWrite): boolean {
+  return write.isLast === true && write.state === undefined && write.guard === undefined && !isReclaimed;
 }
 
 function afterFailure(taken: TakenWrite, error: unknown, begunAt: number) {

@@ -1,5 +1,5 @@
 import { isDiscoveryError } from "@rollcall/core";
-import { blameOf, isInterruption } from "@rollcall/core/internal";
+import { blameOf, isInterruption, isReadOnly } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import { WrongStoreError } from "./identity/identified-store.js";
 import { nameOf } from "./identity/record-names.js";
@@ -57,5 +57,5 @@ export function isTimeout(error: unknown): boolean {
 export function isTransient(error: unknown): boolean {
   // Treat a locked identity or tenure record as an outage: all loads need these records, whatever their key.
   if (blameOf(error).locked.some((id) => /\/(~identity$|\$\/tenures$)/.test(Object(id).collection))) return true;
-  return isInterruption(error) && !(error instanceof WrongStoreError);
+  return (isInterruption(error) || isReadOnly(error)) && !(error instanceof WrongStoreError);
 }

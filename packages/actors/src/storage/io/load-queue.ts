@@ -1,14 +1,17 @@
-import type { Clock, Timer } from "@rollcall/core";
+import { type Clock, DeadlineTimer, type Timer } from "@rollcall/core";
 import type { ClaimRequest, RecordId, StoredRecord } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES } from "./batch-limits.js";
 import { isTimeout, type Judge } from "./failed-requests.js";
 import { nameOf } from "./identity/record-names.js";
 import type { Demand, LiveBytes, Starter } from "./live-bytes.js";
+import { RequestWindow } from "./request-window.js";
 
 /** Number of loads in the first request of a collection, whose sizes are still unknown. Later requests adapt. */
 const FIRST_LOADS = 32;
 /** After timeouts, a request shrinks down to this size. */
 const LEAST_BYTES = BATCH_BYTES / 16;
+/** A request beside others has this share of the usual size, so that overlapping takes little further memory. */
+const OVERLAP_SHARE = 1 / 8;
 
 export interface LoadQueueContext<Found> {
   readonly clock: Clock;
@@ -38,19 +41,24 @@ interface Lane<Found> {
 }
 
 /**
- * Gathers loads into requests, one at a time. The collections take turns, so that large states delay only their own
- * type.
+ * Gathers loads into requests, which overlap only on a distant store. The collections take turns, so that large states
+ * delay only their own type.
  */
 export class LoadQueue<Found extends StoredRecord | null> {
   readonly #context: LoadQueueContext<Found>;
   readonly #lanes = new Map<string, Lane<Found>>();
-  /** Set from when a request is scheduled until it has ended. */
+  readonly #inFlight = new RequestWindow();
+  /** The names of the records in flight. */
+  readonly #names = new Set<string>();
+  readonly #opening: DeadlineTimer;
+  /** Set from when a request is scheduled until it is sent. */
   #loading: Timer | undefined;
   #maxBytes = BATCH_BYTES;
   #stopped: Error | undefined;
 
   constructor(context: LoadQueueContext<Found>) {
     this.#context = context;
+    this.#opening = new DeadlineTimer(context.clock, () => this.#loadSoon());
   }
 
   load(id: RecordId, starter?: Starter, guard?: RecordId): Promise<Found> {
@@ -64,6 +72,7 @@ export class LoadQueue<Found extends StoredRecord | null> {
   stop(reason: Error): void {
     this.#stopped = reason;
     this.#loading?.cancel();
+    this.#opening.stop();
     this.#rejectWaiting(reason);
   }
 
@@ -74,13 +83,42 @@ export class LoadQueue<Found extends StoredRecord | null> {
 
   /** Schedules a request for the end of the event loop's turn, so that the calls of one turn share it. */
   #loadSoon(): void {
-    this.#loading ??= this.#context.clock.schedule(0, async () => {
-      const { live } = this.#context;
-      const only = live?.isFull() ? await live.admit(() => this.#waiting()) : undefined;
-      await this.#load(only === undefined ? this.#take() : [only]);
+    const { clock, live } = this.#context;
+    if (this.#loading !== undefined || !this.#mayLoad()) return;
+    this.#loading = clock.schedule(0, async () => {
+      const mayLoad = this.#mayLoad();
+      const only = mayLoad && live?.isFull() ? await live.admit(() => this.#waiting()) : undefined;
       this.#loading = undefined;
-      if (this.#waiting().length > 0) this.#loadSoon();
+      if (mayLoad) await this.#send(only === undefined ? this.#take() : [only]);
     });
+  }
+
+  #mayLoad(): boolean {
+    const { clock, live } = this.#context;
+    let [waiting, share] = [0, 0];
+    for (const lane of this.#lanes.values()) {
+      waiting += lane.waiting.size;
+      share += lane.waiting.size / lane.atOnce;
+    }
+    if (waiting === 0 || this.#inFlight.requests === 0) return waiting > 0;
+    // A backlog is limited by the throughput or by the memory, and not by the latency.
+    if (share >= 1 || this.#maxBytes < BATCH_BYTES || live?.isCrowded || live?.isFull()) return false;
+    const now = clock.now();
+    const opensAt = this.#inFlight.opensAt(waiting, now);
+    if (opensAt > now) this.#opening.ringBy(opensAt);
+    return opensAt <= now;
+  }
+
+  async #send(loads: readonly Load<Found>[]): Promise<void> {
+    const { clock } = this.#context;
+    if (loads.length === 0) return;
+    const names = loads.map(({ id }) => nameOf(id));
+    const request = this.#inFlight.sent(loads.length, clock.now());
+    for (const name of names) this.#names.add(name);
+    await this.#load(loads, request.isFirst ? 1 : OVERLAP_SHARE);
+    for (const name of names) this.#names.delete(name);
+    this.#inFlight.ended(request, clock.now());
+    this.#loadSoon();
   }
 
   #waiting(): Set<Load<Found>>[] {
@@ -98,7 +136,7 @@ export class LoadQueue<Found extends StoredRecord | null> {
       for (const load of lane.waiting) {
         // Take each record only once. An instance that was given up may still wait for the same record.
         const name = nameOf(load.id);
-        if (batch.has(name)) continue;
+        if (batch.has(name) || this.#names.has(name)) continue;
         lane.waiting.delete(load);
         if (batch.set(name, load).size - before >= fitting) break;
       }
@@ -109,15 +147,18 @@ export class LoadQueue<Found extends StoredRecord | null> {
     return [...batch.values()];
   }
 
-  async #load(loads: readonly Load<Found>[]): Promise<void> {
-    if (loads.length === 0) return;
+  async #load(loads: readonly Load<Found>[], share: number): Promise<void> {
     const { clock, judge, live, load } = this.#context;
     const begunAt = clock.now();
     const ids = loads.map(({ id }) => id);
     const guards = new Map(loads.flatMap(({ guard, id }) => (guard ? [[nameOf(id), guard]] : [])));
     const guardOf = guards.size === 0 ? undefined : (id: RecordId) => guards.get(nameOf(id));
     try {
-      const records = await load(ids, Math.min(this.#maxBytes, Math.ceil((live?.limit ?? Infinity) / 2)), guardOf);
+      const records = await load(
+        ids,
+        Math.ceil(share * Math.min(this.#maxBytes, (live?.limit ?? Infinity) / 2)),
+        guardOf,
+      );
       if (records.length === 0) throw new Error("the store has ended its result before maxBytes");
       this.#maxBytes = Math.min(this.#maxBytes + LEAST_BYTES, BATCH_BYTES);
       this.#follow(ids, records);
@@ -133,7 +174,7 @@ export class LoadQueue<Found extends StoredRecord | null> {
       this.#putBack(verdict.failed.filter(isRepeated).map((each) => ({ ...each, hasTimedOut: true })));
       // Fail the queued loads, too. Otherwise the timeouts of a stalled store would add up.
       if (isTimeout(error) && !verdict.isSlow) this.#rejectWaiting(error);
-      for (const part of verdict.again) await this.#load(part);
+      for (const part of verdict.again) await this.#load(part, share);
     }
   }
 

@@ -1,6 +1,6 @@
 import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
 
-/** The least time after which a request is late, and the time that each probe gets. In milliseconds. */
+/** The least time after which a request is late, and the least time that a probe gets. In milliseconds. */
 const LATE_MS = 750;
 /** How long late requests may still respond after a probe has, as at the end of a stall. In milliseconds. */
 const GRACE_MS = 100;
@@ -32,7 +32,8 @@ export class LostRequests {
   #probedAt = -Infinity;
   /** Requests from before this time may have met an outage. */
   #silentAt = -Infinity;
-  #slowest = { ms: 0, at: -Infinity };
+  /** Until its first response, the store counts as slow: the first requests open their connections. */
+  #slowest = { ms: LATE_MS, at: Infinity };
 
   constructor(clock: Clock, probe: (signal: AbortSignal) => Promise<unknown>) {
     this.#clock = clock;
@@ -44,7 +45,7 @@ export class LostRequests {
   /** Tracks a request. {@link ended} has to follow. `onLost` is called at most once. */
   sent(isSmall: () => boolean, onLost: () => void): OpenRequest {
     const sentAt = this.#clock.now();
-    const request = { sentAt, lateAt: sentAt + Math.max(LATE_MS, 2 * this.#slowestMs(sentAt)), isSmall, onLost };
+    const request = { sentAt, lateAt: sentAt + this.#patienceMs(sentAt), isSmall, onLost };
     this.#open.push(request);
     this.#next.ringBy(request.lateAt);
     return request;
@@ -54,6 +55,7 @@ export class LostRequests {
     const at = this.#clock.now();
     const ms = at - request.sentAt;
     this.#forget(request);
+    if (hasSucceeded && this.#slowest.at === Infinity) this.#slowest = { ms: 0, at };
     if (hasSucceeded && 2 * ms > Math.max(LATE_MS, this.#slowestMs(at))) this.#slowest = { ms, at };
   }
 
@@ -67,6 +69,11 @@ export class LostRequests {
     this.#open = this.#open.filter((other) => other !== request);
   }
 
+  /** Also for probes: on a slow store, each one would be aborted, which costs its connection. */
+  #patienceMs(now: number): number {
+    return Math.max(LATE_MS, 2 * this.#slowestMs(now));
+  }
+
   #slowestMs(now: number): number {
     return now < this.#slowest.at + SLOW_FOR_MS ? this.#slowest.ms : 0;
   }
@@ -76,7 +83,7 @@ export class LostRequests {
     this.#probing?.abort();
     this.#probing = undefined;
     const lateAt = this.#open.reduce((first, each) => Math.min(first, each.lateAt), Infinity);
-    this.#next.ringAt(lateAt <= now ? now + LATE_MS : lateAt);
+    this.#next.ringAt(lateAt <= now ? now + this.#patienceMs(now) : lateAt);
     if (lateAt <= now) void detached(() => this.#sendProbe(now));
   }
 

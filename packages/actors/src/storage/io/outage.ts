@@ -1,8 +1,9 @@
 import { type Clock, DeadlineTimer, detached, sleep } from "@rollcall/core";
-import { backoffMs } from "@rollcall/core/internal";
+import { backoffMs, isReadOnly } from "@rollcall/core/internal";
 
 /** The pauses between two probes, and between two attempts of one request. They are short, because calls wait. */
-const pauseMs = (failures: number) => backoffMs(failures - 1, 20, 250);
+const pauseMs = (failures: number) => backoffMs(failures - 1, 20, LONGEST_PAUSE_MS);
+const LONGEST_PAUSE_MS = 250;
 /** Failures that are further apart belong to different outages, in milliseconds. */
 const APART_MS = 10_000;
 /**
@@ -93,6 +94,10 @@ export class Outage {
     if (failures > 1) await sleep(clock, Math.max(0, Math.min(pauseMs(failures), until - clock.now())), stopped);
     if (stopped.aborted || clock.now() >= until || !patience.isWanted()) return false;
     if (this.#current === undefined) return true;
+    // Go by a fresh refusal. Each write that waits for a probe would hold up the reads of its key.
+    const { error, lastAt, since } = this.#current;
+    if (isReadOnly(error) && clock.now() >= since + patience.forMs && clock.now() < lastAt + LONGEST_PAUSE_MS)
+      return false;
     this.#deadline.ringBy(until);
     if (this.#probeAt !== "in flight") this.#nextProbe.ringBy(this.#probeAt);
     return await new Promise((resolve) => this.#waiters.set(resolve, patience));

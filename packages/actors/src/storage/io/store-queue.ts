@@ -1,4 +1,5 @@
 import { describeThrown, detached, isDiscoveryError } from "@rollcall/core";
+import { isReadOnly } from "@rollcall/core/internal";
 import {
   type ClaimRequest,
   defineStore,
@@ -41,6 +42,8 @@ export class StoreQueue {
   problem: string | undefined;
   /** @internal Whether that error needs a person, as a missing table does. */
   isMisconfigured = false;
+  /** @internal Whether that error says that the store takes no writes. Only a write ends such a problem. */
+  isReadOnly = false;
   /**
    * @internal The latest request for due alarms. The next request waits for it, because the listings of all types
    * would otherwise take all connections from the calls after a move.
@@ -56,6 +59,7 @@ export class StoreQueue {
   readonly #request: StoreRequest;
   readonly #claims: LoadQueue<StoredRecord>;
   readonly #reads: LoadQueue<StoredRecord | null> | undefined;
+  readonly #rereads: LoadQueue<StoredRecord | null> | undefined;
   readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
   readonly #outage: Outage;
   /**
@@ -102,6 +106,14 @@ export class StoreQueue {
     this.#reads =
       read &&
       new LoadQueue({ clock, judge, load: (ids, maxBytes) => this.ask((_, more) => read(ids, { ...more, maxBytes })) });
+    const reread = repeated.read;
+    this.#rereads =
+      reread &&
+      new LoadQueue({
+        clock,
+        judge,
+        load: (ids, maxBytes) => reread(ids, { ...this.#request, maxBytes, acceptsReplica: true }),
+      });
     const probe = () => this.ask((store, request) => store.claim([], request));
     this.#outage = new Outage({ clock, probe, stopped: this.stopped });
     this.#commits = { small: this.#commitQueue(16), large: this.#commitQueue(Infinity) };
@@ -129,6 +141,17 @@ export class StoreQueue {
   /** Reads a record without fencing its writer. Undefined if the store cannot do that. */
   read(id: RecordId): Promise<StoredRecord | null> | undefined {
     return this.#reads?.load(id);
+  }
+
+  /**
+   * @internal
+   * Reads a version that the store has confirmed to this node. A version never changes, so any server may respond.
+   *
+   * @returns undefined if that fails. The fencing load that has to follow reports the error
+   */
+  async reread(id: RecordId, version: number): Promise<StoredRecord | undefined> {
+    const record = await this.#rereads?.load(id).catch(() => undefined);
+    return record?.version === version && this.store.refusal === undefined ? record : undefined;
   }
 
   /** Whether a record has a state or an alarm. */
@@ -201,14 +224,16 @@ export class StoreQueue {
   /** Makes one request, and notes whether the store works. */
   async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
     const { clock, logger } = this.#node;
+    const { changes } = this.store;
     try {
       const result = await request(this.store, this.#request);
       if (this.store.refusal !== undefined) throw this.store.refusal;
+      if (this.isReadOnly && changes === this.store.changes) return result;
       if (this.#hasWarned) logger.info({ store: this.name }, "the store works again");
       this.#hasWarned = false;
       this.#workedAt = clock.now();
       this.problem = undefined;
-      this.isMisconfigured = false;
+      this.isMisconfigured = this.isReadOnly = false;
       this.#outage.end();
       return result;
     } catch (err) {
@@ -216,6 +241,7 @@ export class StoreQueue {
       this.#totals.failures++;
       this.problem = describeThrown(err);
       this.isMisconfigured = isDiscoveryError(err) && err.code === "MISCONFIGURED";
+      this.isReadOnly = isReadOnly(err);
       if (isTransient(err)) this.#outage.failed(err);
       else this.#outage.end();
       if (this.#warn({ err }, "a request to the store failed, so calls that need it fail")) this.#hasWarned = true;
@@ -234,6 +260,7 @@ export class StoreQueue {
     this.#stopping.abort(reason);
     this.#claims.stop(reason);
     this.#reads?.stop(reason);
+    this.#rereads?.stop(reason);
     this.#commits.small.stop();
     this.#commits.large.stop();
     this.pages.claims.stop(reason);

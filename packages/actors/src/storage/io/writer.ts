@@ -19,6 +19,14 @@ export interface Writer {
    * writer repeats its failed writes by itself.
    */
   fenced?(): void;
+  /** @internal Whether a write has been taken, and has no outcome yet. */
+  readonly isWriting?: boolean;
+  /** @internal Its write waits, because the store takes no writes. */
+  refused?(): void;
+  /** @internal That wait has lasted as long as calls wait. @returns whether the write should go on waiting */
+  outlasts?(why: string): boolean;
+  /** @internal Precedes `notWritten` if the store has certainly applied nothing since the last confirmed write. */
+  unchanged?(): void;
   /** Whether its record has neither a state nor alarms, and no other node can have loaded it. */
   readonly ownsEmptyRecord?: boolean;
   /** @internal Resolves when its permit is valid. */
@@ -41,7 +49,8 @@ export interface TakenWrite {
   /** Set after an attempt that the store may have applied: its error, and when the first attempt began. */
   readonly unknown?: { readonly error: unknown; readonly since: number; readonly failures: number };
   /**
-   * Set while another transaction keeps the record locked: when the first attempt began, and the number of attempts.
+   * Set while another transaction keeps the record locked, or the store takes no writes: when the first attempt began,
+   * and the number of attempts.
    */
   readonly locked?: { readonly since: number; readonly failures: number };
   /** Set if `write` changes nothing, and only makes this earlier write durable. */

@@ -38,7 +38,8 @@ export class StoreRecords implements TypeRecords {
     const kept = this.#kept.get(shard)?.get(key);
     if (kept !== undefined) {
       this.#kept.get(shard)?.delete(key);
-      if (kept.permit.state() === "valid" && !(opener.needsRecord && kept.guard)) return kept;
+      const record = kept.isUnread ? await this.#reread(kept) : kept;
+      if (record && kept.permit.state() === "valid" && !(opener.needsRecord && kept.guard)) return record;
       this.close(shard);
     }
     const id = this.#idOf(key);
@@ -94,7 +95,7 @@ export class StoreRecords implements TypeRecords {
     this.#session.remove(this.#owner);
   }
 
-  async #lockAndLoad<Found>(shard: number, load: () => Promise<Found>) {
+  async #lockAndLoad<Found extends StoredRecord>(shard: number, load: () => Promise<Found>) {
     try {
       return await this.#session.open(this.#owner, shard, load);
     } finally {
@@ -102,6 +103,11 @@ export class StoreRecords implements TypeRecords {
       // repair or for the load of an actor that was given up.
       if (!this.#needsLock(shard)) this.release(shard);
     }
+  }
+
+  async #reread(kept: OpenRecord): Promise<OpenRecord | undefined> {
+    const record = await this.#queue.reread(kept.id, kept.version);
+    return record && { ...kept, ...record, isUnread: false };
   }
 
   #closeKept(shard: number): void {

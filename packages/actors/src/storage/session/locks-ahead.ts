@@ -15,8 +15,8 @@ const COST_MS = { attempt: 300, all: 1_000 };
 const REST_MS = 10_000;
 
 /**
- * Chooses the shards to lock before an actor needs them. A lock takes two requests, which would double the time of a
- * key's first call, and many locks take the same two. When shards move, calls wait until their locks are given back. So
+ * Chooses the shards to lock before an actor needs them. A lock takes two requests, which would delay a key's
+ * first call, and many locks take the same two. When shards move, calls wait until their locks are given back. So
  * the node keeps the locks only if the store writes all of them quickly.
  *
  * The more types a store has, the more misses a type needs, and it has to have most of them. Otherwise thirty types
@@ -52,8 +52,9 @@ export class LocksAhead {
    * Counts an actor that has to wait for a lock, and decides whether its type locks ahead.
    *
    * @param types the number of types that use the store
+   * @param latencyMs the duration of a small commit
    */
-  missed(owner: LockOwner, now: number, types = 1): void {
+  missed(owner: LockOwner, now: number, types = 1, latencyMs = 0): void {
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     if (this.#isResting(now) || owner.openSlots === undefined) return;
     this.#misses.set(owner.name, misses);
@@ -62,7 +63,9 @@ export class LocksAhead {
       misses >= MISSES * types && 2 * misses > [...this.#misses.values()].reduce((sum, each) => sum + each);
     const isWidelyUsed = misses % WIDELY_USED.every === 0 && misses >= WIDELY_USED.share * owner.openSlots().length;
     if (!hasMost && !isWidelyUsed) return;
-    if (!this.isDue) [this.#atOnce, this.#spentMs] = [AT_ONCE.least, 0];
+    // Begin with more locks on a distant store, where each further attempt takes longer than many rows do.
+    const first = Math.min(Math.max(Math.floor(latencyMs / 2), AT_ONCE.least), AT_ONCE.most);
+    if (!this.isDue) [this.#atOnce, this.#spentMs] = [first, 0];
     this.#tried.set(owner, new Set());
   }
 

@@ -30,6 +30,12 @@
  * The wait of step 3 is not needed if the holder has stopped acting first. The holder gives a lock back only when no
  * actor uses it (`ShardLock`). It ends its term before it removes its record, or reports the end (`Tenure.resign`).
  *
+ * A planned move takes two shortcuts. Both rest on the version of the lock, which each fencing load changes.
+ *
+ * - The successor loads the lock, and then asks the holder whether it has stopped using the lock (`LockHandover`). To
+ *   use it again, the holder has to load it. That load fences the commit of the successor, or finds it.
+ * - The successor loads records while it writes the lock, and uses them only if that commit succeeds (`EarlyLoads`).
+ *
  * The race in an outage: the holder goes on reading without renewals, and the store returns for a successor first.
  *
  * 1. A member that does not reach the store either can take no shard. In its response to the holder, it promises to

@@ -22,7 +22,7 @@ export type Standing =
   | { readonly kind: "rival"; readonly node: string; readonly side: number };
 
 export interface OtherTenuresContext {
-  readonly node: Pick<ActorRuntimeContext, "clock" | "standing">;
+  readonly node: Pick<ActorRuntimeContext, "clock" | "standing"> & Partial<Pick<ActorRuntimeContext, "hasLeft">>;
   readonly records: Records<TenureRecord>;
   /** When this node last let a member go on without a renewal. */
   readonly promisedAt: (nodeId: string, owner: string) => number;
@@ -39,6 +39,8 @@ export class OtherTenures {
   /** The term that each record has had last. Unlike a sighting, it outlasts the record. */
   readonly #lastTerms = new Map<string, number>();
   readonly #ended = new Map<string, EndedTerm>();
+  /** The terms of nodes that have left and removed their records. Their remaining locks need no further read. */
+  readonly #gone = new Map<string, number>();
 
   constructor(context: OtherTenuresContext) {
     this.#context = context;
@@ -114,7 +116,7 @@ export class OtherTenures {
     for (const { tenure, term } of holders) {
       const sighting = this.#sightings.get(tenure);
       if (sighting?.record.term === term && this.#now() < this.#nextReadAt(sighting)) seen.set(tenure, sighting);
-      else due.add(tenure);
+      else if (this.#gone.get(tenure) !== term) due.add(tenure);
     }
     const keys = [...due];
     for (const key of keys) seen.delete(key);
@@ -127,6 +129,11 @@ export class OtherTenures {
       } catch (error) {
         errors.set(key, error);
       }
+    }
+    if (this.#gone.size >= REMEMBERED) this.#gone.clear();
+    for (const { tenure, term } of holders) {
+      const isMissing = states[keys.indexOf(tenure)] === null;
+      if (isMissing && this.#context.node.hasLeft?.(nodeIdOf(tenure))) this.#gone.set(tenure, term);
     }
     const expired = [...seen].filter(
       ([key, sighting]) => revocableAt(sighting) <= this.#now() || this.#hasEnded(key, sighting),

@@ -50,10 +50,19 @@ export class NotInheritedError extends Error {}
 /** The kinds of requests for locks. `watch` only reads, and a spare lock was taken ahead and never used. */
 export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
 
+/** A commit that locks a free shard for this node. */
+export interface LockWrite {
+  /** The version of the lock before the commit. */
+  readonly version: number;
+  /** Never rejects. */
+  readonly isApplied: Promise<boolean>;
+}
+
 /** Actors that wait for a shard. */
 interface PendingAcquire extends PromiseWithResolvers<Term> {
   readonly since: number;
   attempts: number;
+  readonly onWrite: ((write: LockWrite) => void)[];
   /** The node that had the shard at the last attempt. */
   holder?: string | undefined;
   watched?: Holder | undefined;
@@ -83,6 +92,8 @@ export class ShardLock {
   /** Whether the next attempt locks the shard although no actor waits for it. */
   #isAhead = false;
   #isSpare = false;
+  /** @internal Set if a member may take the lock without a release: until when this node leaves the record alone. */
+  cededUntil: number | undefined;
   /** When this node last asked another cluster for the shard. */
   #askedAt = -Infinity;
   /** Set while the actors stop for another cluster. */
@@ -143,7 +154,7 @@ export class ShardLock {
     // Check the term itself: after a restore, it is over before the locks are told.
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
-    this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0 };
+    this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0, onWrite: [] };
     this.#pending.isFrom = isFrom;
     return this.#pending.promise;
   }
@@ -160,6 +171,30 @@ export class ShardLock {
     // The fencing load may have created the record, which has to be removed then.
     this.#mayBeStored ||= holder === undefined;
     this.fail(new NotInheritedError());
+    return true;
+  }
+
+  /** @internal Calls `listener` if the first attempt for the waiting actors finds the shard free. */
+  onWrite(listener: (write: LockWrite) => void): void {
+    this.#pending?.onWrite.push(listener);
+  }
+
+  /** @internal */
+  announce(write: LockWrite): void {
+    if (this.#pending?.attempts === 0) for (const listener of this.#pending.onWrite.splice(0)) listener(write);
+  }
+
+  /**
+   * @internal
+   * Lets a member take a lock that this node is giving back. To use the shard again, this node has to lock it anew.
+   *
+   * @returns false if this node still needs the lock
+   */
+  cede(until: number): boolean {
+    if (this.phase !== "releasing") return false;
+    // The load of the member has changed the version.
+    this.#term = this.#version = undefined;
+    this.cededUntil ??= until;
     return true;
   }
 
@@ -206,6 +241,7 @@ export class ShardLock {
 
   /** A commit that names this node is being sent. */
   writing(): void {
+    this.cededUntil = undefined;
     this.#mayBeStored = true;
   }
 

@@ -4,10 +4,20 @@ import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { BATCH_ENTRIES } from "../io/batch-limits.js";
 import { isTimeout } from "../io/failed-requests.js";
+import { RequestWindow } from "../io/request-window.js";
+import type { LockHandover, LockRequest } from "./lock-handover.js";
 import { LocksAhead } from "./locks-ahead.js";
-import { RENEW_MS } from "./one-writer.js";
+import { BUSY_MS, RENEW_MS } from "./one-writer.js";
 import type { OtherTenures } from "./other-tenures.js";
-import { keyOf, type Lane, type LockOwner, NotInheritedError, ShardLock, UNUSED_MS } from "./shard-lock.js";
+import {
+  keyOf,
+  type Lane,
+  type LockOwner,
+  type LockWrite,
+  NotInheritedError,
+  ShardLock,
+  UNUSED_MS,
+} from "./shard-lock.js";
 import type { Tenure } from "./tenure.js";
 import { type Change, type Holder, nodeIdOf, type Records, type ShardRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
@@ -16,6 +26,8 @@ import type { Term } from "./term.js";
 const AGAIN_MS = { first: 10, most: 250 };
 /** After timeouts, an attempt shrinks down to so many locks. Each attempt may have so many more than the last one. */
 const LEAST_AT_ONCE = 64;
+/** The most attempts of one lane at a time. A store may have only a few connections for both locks and renewals. */
+const OVERLAPPING = 2;
 
 export interface ShardLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
@@ -26,6 +38,8 @@ export interface ShardLocksContext {
   readonly mayHaveRival: () => boolean;
   /** @internal The number of types, singletons and jobs that use the store. */
   readonly types: () => number;
+  /** @internal */
+  readonly handover: Pick<LockHandover, "ask">;
 }
 
 /** A lock that this node has taken directly from a node that is down. The shard stays locked until `close`. */
@@ -49,8 +63,9 @@ export class ShardLocks {
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
   /** The attempts in progress, and their locks. A lock is in one attempt at a time. */
-  readonly #attempts = new Map<Lane, Promise<void>>();
-  readonly #busy = new Set<ShardLock>();
+  readonly #attempts = new Set<Promise<void>>();
+  readonly #busy = new Map<ShardLock, Lane>();
+  readonly #windows = new Map<Lane, RequestWindow>();
   #atOnce = BATCH_ENTRIES;
 
   constructor(context: ShardLocksContext) {
@@ -68,13 +83,16 @@ export class ShardLocks {
   /**
    * Locks a shard for an actor that is going to load. Unless this rejects, the shard stays locked until {@link leave}.
    *
+   * @param onWrite may be called when the commit of the lock has been sent
    * @returns the term under which the shard is locked. It may not be trusted any more
    */
-  async enter(owner: LockOwner, shard: number): Promise<Term> {
+  async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const lock = this.#lockOf(owner, shard);
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#now(), this.#context.types());
+    if (onWrite !== undefined) lock.onWrite(onWrite);
+    if (isMiss && !this.#context.mayHaveRival())
+      this.#ahead.missed(owner, this.#now(), this.#context.types(), this.#context.tenure.latencyMs);
     this.users++;
     try {
       return await entering;
@@ -132,6 +150,17 @@ export class ShardLocks {
     for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
   }
 
+  /** @internal See {@link ShardLock.cede}. @returns the keys of the locks that the member may take */
+  cede({ keys, latencyMs, tenure }: LockRequest): string[] {
+    if (tenure !== this.#context.tenure.key) return [];
+    const until = this.#now() + Math.min(2 * latencyMs, BUSY_MS);
+    return keys.filter((key) => {
+      const lock = this.#locks.get(key);
+      // An attempt in progress may have written the lock before the member loaded it, and would then count it as held.
+      return lock !== undefined && !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
+    });
+  }
+
   /** Gives up the shards that another cluster has asked for. */
   vacate(keys: readonly string[]): void {
     for (const key of keys) this.#locks.get(key)?.vacate();
@@ -175,31 +204,54 @@ export class ShardLocks {
   };
 
   #proceed(): void {
-    if (!this.#attempts.has("acquire ahead"))
+    if (this.#windowOf("acquire ahead").requests === 0)
       this.#ahead.fill((owner, shard) => this.#lockOf(owner, shard).acquireAhead());
     const now = this.#now();
     const due: ShardLock[] = [];
-    for (const [lock, at] of this.#dueAt) {
+    for (const [lock, dueAt] of this.#dueAt) {
+      const at = lock.phase === "releasing" ? Math.max(dueAt, lock.cededUntil ?? dueAt) : dueAt;
       if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
-    for (const [lane, locks] of Map.groupBy(due, (lock) => lock.lane)) {
+    // Let actors join an attempt that locks ahead if their own lane is full, and would begin later.
+    const joinsAhead =
+      this.#windowOf("acquire").requests >= OVERLAPPING &&
+      this.#windowOf("acquire ahead").requests === 0 &&
+      due.some(({ lane }) => lane === "acquire ahead");
+    const laneOf = ({ lane }: ShardLock) => (joinsAhead && lane === "acquire" ? "acquire ahead" : lane);
+    for (const [lane, locks] of Map.groupBy(due, laneOf)) {
       if (lane === undefined) for (const lock of locks) this.#dueAt.delete(lock);
-      else if (!this.#attempts.has(lane)) this.#begin(lane, locks.slice(0, this.#atOnce), now);
+      else if (this.#mayBegin(lane, locks.length, now)) this.#begin(lane, locks.slice(0, this.#atOnce), now);
     }
+  }
+
+  #windowOf(lane: Lane): RequestWindow {
+    if (!this.#windows.has(lane)) this.#windows.set(lane, new RequestWindow(OVERLAPPING));
+    return this.#windows.get(lane) as RequestWindow;
+  }
+
+  /** Only the attempts that actors wait for overlap. */
+  #mayBegin(lane: Lane, locks: number, now: number): boolean {
+    const window = this.#windowOf(lane);
+    if (lane !== "acquire" || this.#atOnce < BATCH_ENTRIES) return window.requests === 0;
+    const opensAt = window.opensAt(locks, now);
+    if (opensAt > now) this.#timer.ringBy(opensAt);
+    return opensAt <= now;
   }
 
   #begin(lane: Lane, locks: readonly ShardLock[], now: number): void {
     for (const lock of locks) {
       this.#dueAt.delete(lock);
-      this.#busy.add(lock);
+      this.#busy.set(lock, lane);
     }
+    const request = this.#windowOf(lane).sent(locks.length, now);
     const attempt = detached(() => this.#attempt(lane, locks, now)).then(() => {
-      this.#attempts.delete(lane);
+      this.#attempts.delete(attempt);
+      this.#windowOf(lane).ended(request, this.#now());
       for (const lock of locks) this.#busy.delete(lock);
       if (this.#ahead.isDue || this.#dueAt.size > 0) this.#timer.ringBy(now);
     });
-    this.#attempts.set(lane, attempt);
+    this.#attempts.add(attempt);
   }
 
   async #attempt(lane: Lane, locks: readonly ShardLock[], begunAt: number): Promise<void> {
@@ -260,7 +312,7 @@ export class ShardLocks {
   async #release(locks: readonly ShardLock[]): Promise<void> {
     const { records, tenure } = this.#context;
     const versions = new Map(locks.map((lock) => [lock, lock.beginRequest()]));
-    const unknown = locks.filter((lock) => versions.get(lock) === undefined);
+    const unknown = await this.#withoutTaken(locks.filter((lock) => versions.get(lock) === undefined));
     const claimed = unknown.length === 0 ? [] : await records.claim(unknown.map(({ key }) => key));
     for (const [at, lock] of unknown.entries()) {
       const { state, version } = claimed[at] as StoredRecord;
@@ -272,12 +324,43 @@ export class ShardLocks {
     for (const [at, { lock }] of own.entries()) if (areRemoved[at]) lock.released();
   }
 
+  /**
+   * Counts the ceded locks that a member has taken as released, and returns the others. Only peeks: a fencing load
+   * would fence the first writes of the member's new keys.
+   */
+  async #withoutTaken(locks: readonly ShardLock[]): Promise<readonly ShardLock[]> {
+    const { records, tenure } = this.#context;
+    const ceded = locks.filter(({ cededUntil }) => cededUntil !== undefined);
+    if (ceded.length === 0 || !records.canPeek) return locks;
+    const states = await records.read(ceded.map(({ key }) => key));
+    const taken = new Set(ceded.filter(({ key }, at) => records.parse(key, states[at] ?? null)?.tenure !== tenure.key));
+    for (const lock of taken) lock.released();
+    return locks.filter((lock) => !taken.has(lock));
+  }
+
+  /** Asks the members that hold locks for them. @returns the keys of the locks that they have ceded */
+  async #askHolders(
+    found: readonly { readonly lock: ShardLock; readonly holder: Holder | undefined }[],
+    latencyMs: number,
+  ): Promise<Set<string>> {
+    const { handover, others } = this.#context;
+    const asking = Array.from(
+      Map.groupBy(found, ({ holder }) => holder?.tenure),
+      ([tenure, held]) => {
+        if (tenure === undefined || !others.isMember(tenure)) return [];
+        return handover.ask({ tenure, keys: held.map(({ lock }) => lock.key), latencyMs });
+      },
+    );
+    return new Set((await Promise.all(asking)).flat());
+  }
+
   /** @param expiries gets the times at which the tenures of the holders can be revoked */
   async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>, isAhead: boolean): Promise<void> {
     const { others, records, tenure } = this.#context;
     // Get a trusted term first. If a lock named a term without a record, another node would take the term for over.
     const term = await tenure.trusted();
     for (const lock of locks) lock.beginRequest();
+    const sentAt = this.#now();
     const claimed = await records.claim(locks.map(({ key }) => key));
     const found = locks.flatMap((lock, at) => {
       const { state, version } = claimed[at] as StoredRecord;
@@ -287,6 +370,8 @@ export class ShardLocks {
       };
       return unlessUnreadable(lock, read) ?? [];
     });
+    const ceded = await this.#askHolders(found, this.#now() - sentAt);
+    for (const each of found) if (ceded.has(each.lock.key)) each.holder = undefined;
     const standingOf = await others.judge(found.flatMap(({ holder }) => holder ?? []));
     const taken = new Map<ShardLock, Change>();
     const asked: { readonly key: string; readonly holder: ShardRecord }[] = [];
@@ -321,7 +406,14 @@ export class ShardLocks {
     const sentAt = this.#now();
     for (const lock of taken.keys()) lock.writing();
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
-    const areWritten = await this.#context.records.commit([...taken.values()]);
+    const writing = this.#context.records.commit([...taken.values()]);
+    // Another cluster may win the lock, and an early load would then fence its actor.
+    if (term.isTrusted() && !this.#context.mayHaveRival()) {
+      const results = writing.catch((): boolean[] => []);
+      for (const [at, [lock, { version }]] of [...taken].entries())
+        lock.announce({ version, isApplied: results.then((each) => each[at] === true && !term.isOver) });
+    }
+    const areWritten = await writing;
     if (isAhead) this.#ahead.wroteAhead(taken.size, this.#now() - sentAt, this.#now());
     else this.#ahead.wroteOnDemand(this.#now() - sentAt);
     for (const [at, [lock, { version }]] of [...taken].entries()) {

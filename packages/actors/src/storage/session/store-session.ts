@@ -1,13 +1,15 @@
-import type { RecordId, Store } from "@rollcall/core/store";
+import type { RecordId, Store, StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext, StoreExplanation } from "../../kernel/index.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { StoreQueue } from "../io/store-queue.js";
 import { AbsentTenures } from "./absent-tenures.js";
+import { EarlyLoads } from "./early-loads.js";
 import { StoreAgreement, type StoreAgreementContext } from "./identity/store-agreement.js";
+import type { LockHandover } from "./lock-handover.js";
 import { RENEW_MS } from "./one-writer.js";
 import { OtherTenures } from "./other-tenures.js";
 import type { Permit } from "./permit.js";
-import { keyOf, type LockOwner } from "./shard-lock.js";
+import { keyOf, type LockOwner, type LockWrite, UNUSED_MS } from "./shard-lock.js";
 import { type InheritedLock, ShardLocks } from "./shard-locks.js";
 import { Tenure } from "./tenure.js";
 import { type EndedTerm, Records, type ShardRecord } from "./tenure-records.js";
@@ -17,7 +19,7 @@ import type { Term } from "./term.js";
 export const RIVAL_MS = 600_000;
 /** The least time between two warnings of another cluster, in milliseconds. */
 const WARN_EVERY_MS = 60_000;
-/** How long a node that leaves waits for the store to take its shards back, in milliseconds. */
+/** How long a node that leaves waits for the store to take its shards back, beyond two round trips. In milliseconds. */
 const RETURN_MS = 1_000;
 /**
  * The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval.
@@ -26,6 +28,9 @@ const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
 /** A store counts as slow if renewals take this long, in milliseconds. */
 const SLOW_MS = 500;
+
+/** The number of reads at a time that make a store open its connections, and how often they are sent. */
+const WARM_UP = { reads: 5, rounds: 2 };
 
 const CORDONED = "this node has given its keys to other nodes";
 
@@ -42,6 +47,8 @@ export interface StoreSessionContext extends Pick<StoreAgreementContext, "servic
   readonly place: number;
   readonly live: LiveBytes;
   readonly witnesses: SessionWitnesses;
+  /** @internal */
+  readonly handover: LockHandover;
   /** The store may have other alarms than it has listed. */
   readonly onStaleListings: () => void;
 }
@@ -62,11 +69,13 @@ export class StoreSession {
   readonly #node: ActorRuntimeContext;
   readonly #others: OtherTenures;
   readonly #absent: AbsentTenures;
+  readonly #early = new EarlyLoads();
   readonly #agreements = new Map<LockOwner, StoreAgreement>();
   readonly #context: StoreSessionContext;
   readonly #shards: Records<ShardRecord>;
   readonly #suffix: string;
   readonly #hasAccessRecord: boolean;
+  #warming: Promise<unknown> | undefined;
   #hasStarved = false;
   #warnedAt = -Infinity;
   #polledAt = -Infinity;
@@ -128,6 +137,7 @@ export class StoreSession {
       tenure: this.tenure,
       others: this.#others,
       types: () => this.tenants.size,
+      handover: context.handover,
       mayHaveRival: () => this.#mayHaveRival(),
     });
     node.guard?.().onChange(() => this.#watchAbsent());
@@ -187,6 +197,8 @@ export class StoreSession {
       requests: this.requests,
       owner: owner.name,
       onAside,
+      onPreparing: (isPreparing) => owner.host?.setPreparing?.(isPreparing),
+      warmUp: () => this.#warmUp(owner),
       hasAccessRecord: this.#hasAccessRecord,
     });
     this.tenants.add(owner);
@@ -195,10 +207,10 @@ export class StoreSession {
   }
 
   /** Like {@link ShardLocks.enter}, once the store is known to be that of the other hosts. */
-  async enter(owner: LockOwner, shard: number): Promise<Term> {
+  async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const agreement = this.#agreements.get(owner);
     if (agreement?.isAgreed === false) await agreement.agree();
-    return await this.holds.enter(owner, shard);
+    return await this.holds.enter(owner, shard, onWrite);
   }
 
   /** @internal Like {@link ShardLocks.inherit}, once the store is known to be that of the other hosts. */
@@ -218,7 +230,7 @@ export class StoreSession {
    *
    * @throws Error that says why this node cannot have the record
    */
-  async open<Found>(
+  async open<Found extends StoredRecord>(
     owner: LockOwner,
     shard: number,
     load: () => Promise<Found>,
@@ -227,12 +239,13 @@ export class StoreSession {
     if (standing(self.id) !== "member") throw new Error(`${self} is down, and another node owns it`);
     for (;;) {
       if (this.aside.has(owner)) throw new Error(CORDONED);
-      const permit = await this.enter(owner, shard);
+      const early = this.#early.prepare(load);
+      const permit = await this.enter(owner, shard, early.onWrite);
       try {
         // Confirm the permit before and after the load. A load without a valid permit would fence the true owner, and
         // so would a hook that writes.
         if (await this.confirm(permit)) {
-          const record = await load();
+          const record = (await early.result()) ?? (await load());
           if (await this.confirm(permit)) return { record, permit };
         }
       } catch (error) {
@@ -340,7 +353,7 @@ export class StoreSession {
   /** Resolves when the shards that were released are free for their next owners, or after a time. */
   returned(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#node.clock.schedule(RETURN_MS, resolve);
+      const timer = this.#node.clock.schedule(RETURN_MS + 2 * this.tenure.latencyMs, resolve);
       const end = () => resolve(timer.cancel());
       if (this.tenure.term === undefined || this.tenure.isUnavailable) end();
       else void this.#giveBack().then(end);
@@ -368,6 +381,18 @@ export class StoreSession {
     this.#absent.stop();
     this.holds.stop();
     this.tenure.stop();
+  }
+
+  /** Begins the tenure, and lets the store open connections. A login takes several round trips. */
+  #warmUp({ name }: LockOwner): Promise<unknown> {
+    const ids = [{ collection: `${this.#node.self.system}/${name}`, key: "~" }];
+    const read = async () => {
+      for (let round = 0; round < WARM_UP.rounds; round++)
+        await this.requests.ask(async (store, request) => await store.peek?.(ids, request));
+    };
+    this.tenure.probe(UNUSED_MS);
+    this.#warming ??= Promise.allSettled(Array.from({ length: WARM_UP.reads }, read));
+    return Promise.all([this.tenure.trusted(), this.#warming]);
   }
 
   #mismatch(): string | undefined {

@@ -190,8 +190,11 @@ export class Tenure {
 
   /** Learns what has happened to the record. @returns its version */
   async #claim(): Promise<number> {
-    const { key, onAsked, records } = this.#context;
+    const { key, node, onAsked, records } = this.#context;
+    const sentAt = node.clock.now();
     const [{ state, version }] = (await this.#watched(records.claim([key]))) as [StoredRecord];
+    // Before the first renewal, only this request tells the latency.
+    if (this.#beat === 0) this.#measured(node.clock.now() - sentAt);
     const record = this.term && records.parse(key, state);
     const isSame = record !== undefined && record.term === this.term?.number;
     if (isSame && record.beat < this.#confirmedBeat && !this.#isVoid) records.wentBack(key);
@@ -214,16 +217,20 @@ export class Tenure {
     if (!isWritten || this.#isStopped) return undefined;
     this.#version = version + 1;
     this.#confirmedBeat = this.#beat;
-    this.latencyMs = Math.min(this.#lastMs, clock.now() - sentAt);
-    this.#lastMs = clock.now() - sentAt;
-    // Adapt the trust to the latency. With a slow store or a busy process, each renewal would otherwise have expired
-    // before the next one is confirmed.
-    const enoughMs = Math.ceil(RENEW_MS + 3 * (clock.now() - sentAt));
-    this.#trustMs = Math.min(Math.max(enoughMs, TRUST_MS.least), TRUST_MS.most);
+    this.#measured(clock.now() - sentAt);
     const term = this.term ?? new Term(number, clock, patienceOf(node.settings.callTimeoutMs), () => records.whyLate);
     this.term = term;
     term.trustUntil(trustedUntil(sentAt, trustMs));
     return term;
+  }
+
+  #measured(ms: number): void {
+    this.latencyMs = Math.min(this.#lastMs, ms);
+    this.#lastMs = ms;
+    // Adapt the trust to the latency. With a slow store or a busy process, each renewal would otherwise have expired
+    // before the next one is confirmed.
+    const enoughMs = Math.ceil(RENEW_MS + 3 * ms);
+    this.#trustMs = Math.min(Math.max(enoughMs, TRUST_MS.least), TRUST_MS.most);
   }
 
   /** Ends the term, and removes the record. If the removal fails, the record expires. */

@@ -34,6 +34,8 @@ export interface StorageHost {
   examine(vitals: Vitals): Illness | undefined;
   /** Reports whether this node has another database than the other hosts. */
   setMismatch(hasMismatch: boolean): void;
+  /** Reports whether the first requests of this node are in progress, while other hosts use the store. */
+  setPreparing?(isPreparing: boolean): void;
   /** Whether a member is unproven although this node is not. */
   outranks(nodeId: string): boolean;
 }

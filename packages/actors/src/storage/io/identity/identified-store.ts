@@ -68,6 +68,8 @@ export class IdentifiedStore implements Store {
   /** How often the store has gone back in time, and when last. */
   rollbacks = 0;
   wentBackAt = -Infinity;
+  /** @internal The number of responses that have shown that the store takes writes. */
+  changes = 0;
   readonly onDoubt: IdentityHooks["onDoubt"];
   readonly isAwaited: IdentityHooks["isAwaited"];
   readonly #onRefusal: IdentityHooks["onRefusal"];
@@ -114,6 +116,7 @@ export class IdentifiedStore implements Store {
       const peeked = ids.every(isInternal) ? undefined : idOf(copy);
       const records = await this.#store.claim([idOf(copy), ...ids], { ...request, peeked });
       const { state, version } = records[0] as StoredRecord;
+      if (version > 0) this.changes++;
       if (rollbacks !== this.rollbacks || parseIdentity(state)?.id !== this.id) return records;
       if (peeked !== undefined && version === 0) this.#noteLoads(ids, records.slice(1), loaded, created);
       else if (version <= copy.version) this.wentBack(copy);
@@ -133,6 +136,7 @@ export class IdentifiedStore implements Store {
     const created = isRenewal ? this.#created.all : [];
     this.#created.sending(writes);
     const results = await this.#watched(this.#store.commit(writes, request));
+    if (results.includes("ok")) this.changes++;
     const write = writes.findLast(({ guard, isLast }, at) => results[at] === "ok" && !(guard && isLast));
     if (results.includes("fenced")) this.#isSuspect = true;
     if (write === undefined || rollbacks !== this.rollbacks) return results;
@@ -329,6 +333,7 @@ export class IdentifiedStore implements Store {
       const [record] = (await store.claim([copy], request)) as [StoredRecord];
       if (!(await write(copy, record, formatIdentity({ id, by: self.id })))) continue;
       this.#copy = { ...copy, version: record.version + 1 };
+      this.changes++;
       this.#shownAt = clock.now();
       return copy;
     }

@@ -3,6 +3,7 @@ import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../../../kernel/index.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 import type { IdentityProbes } from "./identity-probes.js";
+import { Preparation, type PreparationContext } from "./preparation.js";
 import {
   afterReplacements,
   choose,
@@ -25,7 +26,7 @@ const WAIT_MS = 2_000;
 const RETRY_MS = 1_000;
 const PROVE_EVERY_MS = 5_000;
 
-export interface StoreAgreementContext {
+export interface StoreAgreementContext extends PreparationContext {
   readonly services: ActorServices;
   readonly requests: StoreQueue;
   readonly probes: IdentityProbes;
@@ -46,6 +47,7 @@ export class StoreAgreement {
   isAgreed = false;
   readonly #context: StoreAgreementContext;
   readonly #timer: DeadlineTimer;
+  readonly #preparation: Preparation;
   #own: Tag | undefined;
   /** The database of the cluster. Once an actor has loaded somewhere, it stays until its hosts find it replaced. */
   #expected: Tag | undefined;
@@ -64,6 +66,7 @@ export class StoreAgreement {
   constructor(context: StoreAgreementContext) {
     const { services, owner } = context;
     this.#context = context;
+    this.#preparation = new Preparation(context, services.node.clock.now());
     this.#timer = new DeadlineTimer(services.node.clock, (now) => this.#review(now));
     services.onAdvertised(offersKey(owner), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
@@ -106,14 +109,16 @@ export class StoreAgreement {
       this.#endWaiting("this node no longer hosts it");
       return;
     }
+    if (refusal !== undefined) this.#preparation.end();
+    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
+    const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
+    if (!this.isAgreed && [...others.values()].some(({ kind }) => kind === "used")) this.#preparation.needed();
     if (id === undefined) {
       if (this.#lastAttempt === "failed") this.#advertise(undefined);
       this.#attempt(now, RETRY_MS, () => this.#sign());
       return;
     }
     if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, self.id);
-    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
-    const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
     if (refusal !== undefined && this.problem === undefined) {
       this.#withdraw(this.#own, [...others.values()], refusal);
       this.#verify(now);
@@ -139,6 +144,8 @@ export class StoreAgreement {
     // Stand aside only if another host can take the keys. Without another host, callers would wait in vain, and not
     // learn why.
     this.#standAside(this.problem !== undefined && user !== undefined);
+    if (this.problem !== undefined) this.#preparation.end();
+    else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
     else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
@@ -183,6 +190,7 @@ export class StoreAgreement {
     }
     this.#lastAttempt = "running";
     const end = (hasFailed: boolean) => {
+      if (hasFailed) this.#preparation.failed();
       const isDone = !hasFailed && this.problem === undefined;
       this.#lastAttempt = hasFailed ? "failed" : "succeeded";
       this.#nextAttemptAt = isDone ? now : now + everyMs;

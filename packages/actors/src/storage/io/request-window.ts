@@ -1,0 +1,81 @@
+/** The most requests in flight: before the store has shown that it works on several at once, and afterwards. */
+const LIMIT = { first: 2, most: 4 };
+/** An entry may cost the database this much. Only a longer latency is put down to distance. In milliseconds. */
+const ENTRY_MS = 1;
+/** A request that takes so many times the latency shows that the store is congested. */
+const LATE = 1.5;
+/** After a late request, the limit does not grow for so many times its duration. */
+const REST = 8;
+
+export interface WindowedRequest {
+  readonly sentAt: number;
+  readonly entries: number;
+  /** Whether no other request was in flight when this one began. */
+  readonly isFirst: boolean;
+}
+
+/**
+ * The congestion window of one queue: decides when a request may begin beside those in flight.
+ *
+ * A distant store responds to several requests as fast as to one, so a call should not wait for the request of another
+ * key. A busy store responds to them later, and does less work if they are batched. So requests overlap only while they
+ * are small for their latency, and none of them is late.
+ */
+export class RequestWindow {
+  /** The number of entries in flight. */
+  entries = 0;
+  /** Oldest first. */
+  readonly #open: WindowedRequest[] = [];
+  /** The duration of the last request that had none ahead of it. */
+  #latencyMs: number | undefined;
+  readonly #most: number;
+  #limit = LIMIT.first;
+  #endedAt = -Infinity;
+  #restUntil = -Infinity;
+
+  constructor(most = LIMIT.most) {
+    this.#most = most;
+  }
+
+  get requests(): number {
+    return this.#open.length;
+  }
+
+  /** From when a request with so many entries may begin. Infinite if another request has to end first. */
+  opensAt(entries: number, now: number): number {
+    const [oldest, newest] = [this.#open[0], this.#open.at(-1)];
+    if (oldest === undefined || newest === undefined) return now;
+    const free = this.#limit - this.requests;
+    const workMs = ENTRY_MS * (this.entries + entries);
+    const latencyMs = this.#latencyMs;
+    if (free <= 0) return Infinity;
+    if (latencyMs === undefined) return oldest.sentAt + workMs;
+    if (latencyMs <= workMs || now > oldest.sentAt + LATE * latencyMs) return Infinity;
+    // Spread the further requests until the oldest one ends. After a burst, calls would wait for a whole round trip.
+    return this.requests === 1 ? now : newest.sentAt + (oldest.sentAt + latencyMs - newest.sentAt) / (free + 1);
+  }
+
+  /** {@link ended} has to follow. */
+  sent(entries: number, now: number): WindowedRequest {
+    const request = { sentAt: now, entries, isFirst: this.requests === 0 };
+    this.#open.push(request);
+    this.entries += entries;
+    return request;
+  }
+
+  ended(request: WindowedRequest, now: number): void {
+    const ms = now - request.sentAt;
+    if (request.isFirst || ms < (this.#latencyMs ?? Infinity) / LATE) this.#latencyMs = ms;
+    if (ms > LATE * (this.#latencyMs ?? ms)) {
+      this.#limit = Math.max(1, this.#limit - 1);
+      this.#restUntil = now + REST * ms;
+    } else if (now >= this.#restUntil) {
+      // Two responses in short succession show that the store has worked on both requests at once.
+      const wasParallel = !request.isFirst && now - this.#endedAt <= ms / 2;
+      this.#limit = wasParallel ? this.#most : Math.max(this.#limit, LIMIT.first);
+    }
+    this.#endedAt = now;
+    this.#open.splice(this.#open.indexOf(request), 1);
+    this.entries -= request.entries;
+  }
+}

@@ -1,0 +1,160 @@
+import { DistributedActor, startTask, type TaskRun } from "@rollcall/cluster/actors";
+import { DiscoveryError, sleep } from "@rollcall/core";
+import { entities, rendezvous } from "@rollcall/entities";
+import { expect, it } from "vitest";
+import { codeOf } from "../../support/misbehaving-world.js";
+import { addMany, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../../support/stored-world.js";
+
+class ReadOnlyWorld extends StoredWorld {
+  isReadOnly = false;
+  /** Whether the store applies the next write of an actor, loses the response, and becomes read-only. */
+  losesResponse = false;
+
+  override wrap: StoredWorld["wrap"] = (store) => {
+    const refuse = () => Promise.reject(Object.assign(new Error("the disk is full"), { isReadOnly: true }));
+    const { timeoutMs: _, ...methods } = { timeoutMs: 0, ...store };
+    return {
+      ...methods,
+      claim: (ids, request) => (this.isReadOnly ? refuse() : store.claim(ids, request)),
+      commit: async (writes, request) => {
+        const results = await (this.isReadOnly ? refuse() : store.commit(writes, request));
+        if (!this.losesResponse || writes[0]?.collection !== "simulated/box") return results;
+        this.isReadOnly = true;
+        throw new DiscoveryError("UNAVAILABLE", "the connection was reset");
+      },
+    };
+  };
+
+  async counter() {
+    const system = await this.start();
+    const store = this.wrap(this.storeOf(system));
+    const counter = entities(system).host("counter", { actor: Counter, store }, this).get("one");
+    await this.outcome(counter.add());
+    return { counter, system };
+  }
+}
+
+/** Caches its count in a field. Its task stores its progress for 20 s. */
+class Counter extends DistributedActor.with("add", "cached", "work", { queries: ["stored"] }) {
+  readonly #world: StoredWorld;
+  #count: number | undefined;
+
+  constructor(_key: string, world: StoredWorld) {
+    super();
+    this.#world = world;
+  }
+
+  add(): void {
+    this.#count = this.cached() + 1;
+    this.context.storage.set("count", this.#count);
+  }
+
+  cached(): number {
+    return this.#count ?? this.stored("count");
+  }
+
+  stored(name: string): number {
+    return this.context.storage.get<number>(name) ?? 0;
+  }
+
+  work(): void {
+    startTask(this.context.storage, "work");
+  }
+
+  async onTask(name: string, { signal }: TaskRun): Promise<void> {
+    this.#world.starts.push(name);
+    for (let step = 1; step <= 20 && !signal.aborted; step++) {
+      await sleep(this.context.clock, 1_000, signal);
+      this.context.storage.set("step", step);
+    }
+  }
+}
+
+it.each([1, 10])("no read of %i running keys fails while the store refuses their writes", async (count) => {
+  await using world = new ReadOnlyWorld({ placement: rendezvous() });
+  const [node] = (await addMany(world, 3)) as [StoredNode];
+  const boxes = keysUpTo(count).map((key) => node.boxes.get(key));
+  const addToAll = () => world.outcome(Promise.all(boxes.map((box) => box.add())));
+  await addToAll();
+  world.isReadOnly = true;
+  const outcomes = async (by: number, afterMs: number) => {
+    const calls = keysUpTo(120).map(async (_, at) => {
+      await sleep(world.clock, afterMs + 100 * at);
+      return await boxes[at % count]?.add(by).catch(codeOf);
+    });
+    return [...new Set(await Promise.all(calls))];
+  };
+  expect(await world.outcome(Promise.all([outcomes(1, 0), outcomes(0, 50)]))).toEqual([["NOT_CONFIRMED"], [1]]);
+  await world.outcome(node.boxes.has("k0"));
+  expect(storeOf(node).problem).toContain("the disk is full");
+  world.isReadOnly = false;
+  await world.clock.advance(300);
+  expect(await addToAll()).toEqual(boxes.map(() => 2));
+});
+
+it("a store that is read-only for two seconds fails no call, and stops no actor", async () => {
+  await using world = new ReadOnlyWorld();
+  const box = (await world.add()).boxes.get("one");
+  await world.outcome(box.add());
+  world.isReadOnly = true;
+  const calls = Promise.all([1, 0, 1].map((by, at) => sleep(world.clock, 100 * at).then(() => box.add(by))));
+  await world.clock.advance(2_000);
+  world.isReadOnly = false;
+  expect([await world.outcome(calls), world.starts]).toEqual([[2, 2, 3], ["one"]]);
+});
+
+it("a missing key stays readable after its first write was refused, and can be written later", async () => {
+  await using world = new ReadOnlyWorld();
+  const box = (await world.add()).boxes.get("one");
+  await world.outcome(box.add(0));
+  world.isReadOnly = true;
+  expect([await world.outcome(box.add()), await world.outcome(box.add(0))]).toEqual(["NOT_CONFIRMED", 0]);
+  world.isReadOnly = false;
+  await world.clock.advance(300);
+  expect(await world.outcome(box.add())).toBe(1);
+});
+
+it("a refusal does not hide an earlier attempt that the store may have applied", async () => {
+  await using world = new ReadOnlyWorld();
+  const box = (await world.add()).boxes.get("one");
+  await world.outcome(box.add(0));
+  world.losesResponse = true;
+  await expect(world.clock.settle(box.add())).rejects.toThrow("may be stored or not");
+  expect(await world.outcome(box.add(0))).toBe("STORE_UNAVAILABLE");
+});
+
+it("a field does not keep the value of a refused write", async () => {
+  await using world = new ReadOnlyWorld();
+  const { counter } = await world.counter();
+  world.isReadOnly = true;
+  await expect(world.clock.settle(counter.add())).rejects.toThrow("they are not stored");
+  expect(await world.outcome(Promise.all([counter.cached(), counter.stored("count")]))).toEqual([1, 1]);
+});
+
+it("a task and the queries of its key go on after a refused write", async () => {
+  await using world = new ReadOnlyWorld();
+  const { counter } = await world.counter();
+  await world.outcome(counter.work());
+  await world.clock.advance(500);
+  world.isReadOnly = true;
+  expect(await world.outcome(counter.add())).toBe("NOT_CONFIRMED");
+  expect(await world.outcome(counter.add())).toBe("STORE_UNAVAILABLE");
+  await world.clock.advance(10_000);
+  expect(await world.outcome(counter.stored("count"))).toBe(1);
+  world.isReadOnly = false;
+  await world.clock.advance(7_000);
+  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work"]]);
+  expect(await world.outcome(counter.cached())).toBe(2);
+});
+
+it("a task whose writes are refused does not keep its node from leaving", async () => {
+  await using world = new ReadOnlyWorld();
+  const { counter, system } = await world.counter();
+  await world.outcome(counter.work());
+  await world.clock.advance(500);
+  world.isReadOnly = true;
+  await world.clock.advance(21_000);
+  const begunAt = world.clock.now();
+  await world.clock.settle(system.shutdown());
+  expect(world.clock.now() - begunAt).toBeLessThan(2_000);
+});
