@@ -60,7 +60,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly cell: ActorCell;
   /** The longest timeout of the calls whose writes wait. */
   timeoutMs: number | undefined;
-  /** @internal Set while the instance stays for a task, although the store refuses its writes. */
+  /** @internal Set while the instance stays, although the store refuses its writes. */
   declare private isOutlasting: boolean | undefined;
   readonly #footprint = new Footprint();
   #attempts: AlarmAttempts | undefined;
@@ -175,12 +175,12 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   /**
    * @internal
-   * A task cannot start again while the store takes no writes. So its instance stays, and keeps its writes for later.
+   * The instance stays while the store takes no writes. It keeps its writes for later, because its fields may hold them.
    * Without queries, the key can only be read in a new instance, and a call that waits goes first.
    */
   outlasts(why: string): boolean {
     const { cell } = this;
-    if (!(this.hasTasks || this.isOutlasting) || !this.isRefused || this.failure !== undefined) return false;
+    if (!this.isRefused || this.failure !== undefined) return false;
     if (cell.isStopping || cell.isInProgress || this.permit.isOverdue) return false;
     if (this.queried === undefined && cell.waiting > 0) return false;
     this.isOutlasting = true;

@@ -9,6 +9,8 @@ class ReadOnlyWorld extends StoredWorld {
   isReadOnly = false;
   /** Whether the store applies the next write of an actor, loses the response, and becomes read-only. */
   losesResponse = false;
+  /** The number of instances of {@link Counter} so far. */
+  counters = 0;
 
   override wrap: StoredWorld["wrap"] = (store) => {
     const refuse = () => Promise.reject(Object.assign(new Error("the disk is full"), { isReadOnly: true }));
@@ -39,8 +41,9 @@ class Counter extends DistributedActor.with("add", "cached", "work", { queries: 
   readonly #world: StoredWorld;
   #count: number | undefined;
 
-  constructor(_key: string, world: StoredWorld) {
+  constructor(_key: string, world: ReadOnlyWorld) {
     super();
+    world.counters++;
     this.#world = world;
   }
 
@@ -123,12 +126,41 @@ it("a refusal does not hide an earlier attempt that the store may have applied",
   expect(await world.outcome(box.add(0))).toBe("STORE_UNAVAILABLE");
 });
 
-it("a field does not keep the value of a refused write", async () => {
+it("an actor without a task outlasts a refused write, and shows that write only when it is stored", async () => {
   await using world = new ReadOnlyWorld();
   const { counter } = await world.counter();
   world.isReadOnly = true;
-  await expect(world.clock.settle(counter.add())).rejects.toThrow("they are not stored");
-  expect(await world.outcome(Promise.all([counter.cached(), counter.stored("count")]))).toEqual([1, 1]);
+  await expect(world.clock.settle(counter.add())).rejects.toThrow("may be stored or not");
+  await world.clock.advance(10_000);
+  const read = () => world.outcome(Promise.all([counter.cached().catch(codeOf), counter.stored("count")]));
+  expect(await read()).toEqual(["STORE_UNAVAILABLE", 1]);
+  world.isReadOnly = false;
+  await world.clock.advance(1_000);
+  expect([await read(), world.counters]).toEqual([[2, 2], 1]);
+});
+
+it("an actor without queries outlasts a refused write if no call needs its confirmed state", async () => {
+  await using world = new ReadOnlyWorld();
+  const box = (await world.add()).boxes.get("one");
+  await world.outcome(box.add());
+  world.isReadOnly = true;
+  expect(await world.outcome(box.add())).toBe("NOT_CONFIRMED");
+  await world.clock.advance(10_000);
+  world.isReadOnly = false;
+  await world.clock.advance(1_000);
+  expect([await world.outcome(box.add(0)), world.starts]).toEqual([2, ["one"]]);
+});
+
+it("an idle actor that keeps a refused write is passivated", async () => {
+  await using world = new ReadOnlyWorld({ idleMs: 10_000 });
+  const box = (await world.add()).boxes.get("one");
+  await world.outcome(box.add());
+  world.isReadOnly = true;
+  expect(await world.outcome(box.add())).toBe("NOT_CONFIRMED");
+  await world.clock.advance(30_000);
+  world.isReadOnly = false;
+  await world.clock.advance(1_000);
+  expect([await world.outcome(box.add(0)), world.starts]).toEqual([1, ["one", "one"]]);
 });
 
 it("a task and the queries of its key go on after a refused write", async () => {
