@@ -120,6 +120,12 @@ export class Activation {
     return this.cell.isIdle && !this.cell.isStopping && this.failingSince === undefined && !this.hasTasks;
   }
 
+  /** @internal Whether a call waits until the instance has its stored state. */
+  get loadsForCall(): boolean {
+    const isLoading = this.stored === undefined && this.#shard.host.type.storage?.store !== undefined;
+    return isLoading && (this.cell.waiting > 0 || this.cell.isQueried);
+  }
+
   /** @internal Whether `run` or `onTask` is in progress. */
   get hasTasks(): boolean {
     return this.task !== undefined || this.stored?.hasTasks === true;

@@ -34,8 +34,8 @@ export interface MovingShard {
  *
  * An *attempt* passivates all of them while their calls wait. If one is slow, or its `onPassivate` fails, the node
  * *keeps* the shard: the others handle calls again, and the next attempt follows when that actor has stopped. It also
- * keeps a shard in which a task runs, one that has open streams, up to a limit, one with a state that cannot be sent, and
- * one whose actors can only be read here, because the store is unavailable.
+ * keeps a shard in which a task runs, one that has open streams or loads, up to a limit, one with a state that cannot be
+ * sent, and one whose actors can only be read here, because the store is unavailable.
  */
 export class ShardMove {
   /** Set while the move does not begin, because the next owner may not get its grants. See `DelayedMoves`. */
@@ -246,7 +246,7 @@ export class ShardMove {
   }
 
   #hasToWait(): boolean {
-    return this.#waitsForTasks() || this.#waitsForStreams() || this.#waitsForStore();
+    return this.#waitsForTasks() || this.#waitsForStreams() || this.#waitsForStore() || this.#waitsForLoads();
   }
 
   /** Whether the move is planned, and calls can still be handled here. */
@@ -266,6 +266,14 @@ export class ShardMove {
     const { waitForStreamsMs = OWNERSHIP_LIMITS.waitForStreamsMs } = type;
     const isInTime = services.node.clock.now() < (this.#since ?? 0) + waitForStreamsMs;
     return isInTime && !isLeaving && this.#streaming() !== undefined && !this.isFinal && type.mayKeep?.() !== false;
+  }
+
+  /** A stop has to wait for the load anyway. The calls would then wait for a second load, on the next owner. */
+  #waitsForLoads(): boolean {
+    const { host, residents: activations } = this.#shard;
+    const { clock, settings } = host.services.node;
+    const isInTime = clock.now() < (this.#since ?? 0) + settings.callTimeoutMs;
+    return isInTime && !host.isLeaving && [...activations.values()].some((each) => each.loadsForCall) && this.#canServe;
   }
 
   #waitsForStore(): boolean {

@@ -121,6 +121,30 @@ it("a host that joins after it has checked a slow store begins its tenure before
   expect(await world.outcome(trips)).toBe(3);
 });
 
+it.each([2, 3, 14])("the first calls to %i new hosts load their keys once, although shards move", async (count) => {
+  await using world = new DistantWorld({ placement: rendezvous() }, { latencyMs: [5, 50] });
+  // The other hosts are ready for keys while the first host is still loading them.
+  world.tripMs = (node) => (node === 0 ? 500 : 100) + 100 * world.random();
+  const [first, ...others] = (await world.form(count)) as [StoredNode["system"]];
+  const boxes = world.host(first);
+  await world.clock.advance(5_000);
+  for (const system of others) world.host(system);
+  const keys = keysUpTo(12);
+  expect(await world.outcome(Promise.all(keys.map((key) => boxes.get(key).add())))).toEqual(keys.map(() => 1));
+  expect(world.starts.toSorted()).toEqual(keys.toSorted());
+});
+
+it("a move waits for a key that loads for a call, and then takes place", async () => {
+  await using world = new DistantWorld();
+  world.tripMs = (node) => (node === 0 ? TRIP_MS : 0);
+  const [old] = await world.serving(1, ["k0"]);
+  const hostOfKey = () => world.call(old.boxes.get("new"), (_, { id }) => id.node.host);
+  const first = hostOfKey();
+  await world.add();
+  await world.clock.advance(2_000);
+  expect([await world.outcome(first), await world.outcome(hostOfKey())]).toEqual(["10.0.0.1", "10.0.0.2"]);
+});
+
 it("64 callers share their commits on a near store", async () => {
   await using world = new DistantWorld();
   world.tripMs = () => 4;
