@@ -13,8 +13,11 @@ import { viewOf } from "./one-owner.js";
 
 const NO_NODES: readonly string[] = Object.freeze([]);
 const NO_MEMBERS: ReadonlySet<string> = new Set();
+const NO_REPEATS = { count: 0, nextAt: -Infinity };
 /** The longest pause between two claims of a shard that runs, as a multiple of `retryMs`. */
 const LONGEST_RETRY = 4;
+/** The same for a shard of entities that waits for its grants. */
+const LONGEST_REPEAT = 16;
 
 /**
  * Decides whether this node runs a shard. Here, *the instance* means a singleton, or all entities of the shard.
@@ -47,6 +50,8 @@ export class OwnershipMachine {
   #notBefore = 0;
   /** How often the active instance has repeated its claim since the members changed. */
   #retries = 0;
+  /** How often the waiting shard has repeated its claims since the members or the choice changed, and when it may again. */
+  #repeats = NO_REPEATS;
   /** Whether the members have been asked once more for a hidden state, since this node began to claim. */
   #hasAskedAgain = false;
   /** Whether the instance must stay because its state cannot be handed over. */
@@ -116,6 +121,7 @@ export class OwnershipMachine {
     const { selfId } = this.#context;
     if (chosen === selfId) this.#isPinned = false;
     if (chosen === selfId && this.#chosen !== selfId) this.#former = this.#chosen;
+    if (chosen !== this.#chosen || view !== this.#view) this.#repeats = NO_REPEATS;
     this.#chosen = chosen;
     if (others !== this.#others) {
       // Restart the claim if a member has gone. It may have given its state to a member that had already granted.
@@ -152,6 +158,7 @@ export class OwnershipMachine {
   started(now: number): void {
     if (this.phase !== "starting") return;
     this.phase = "active";
+    this.#repeats = NO_REPEATS;
     this.proceed(now);
   }
 
@@ -195,7 +202,7 @@ export class OwnershipMachine {
     if (now < this.nextAt) return;
     if (this.phase === "active") this.#retries++;
     this.nextAt = Number.POSITIVE_INFINITY;
-    if (this.#claim.asked.size > 0) this.#claim.asked.clear();
+    if (this.#claim.asked.size > 0 && this.#mayRepeat(now)) this.#claim.asked.clear();
     this.proceed(now);
   }
 
@@ -254,6 +261,7 @@ export class OwnershipMachine {
     this.#view = other.#view;
     this.#notBefore = other.#notBefore;
     this.#retries = other.#retries;
+    this.#repeats = other.#repeats;
     this.#hasAskedAgain = other.#hasAskedAgain;
     this.#isPinned = other.#isPinned;
     this.#hasToEnd = other.#hasToEnd;
@@ -413,6 +421,19 @@ export class OwnershipMachine {
     const { mayTakeOver, retryMs } = this.#context;
     const asksNewMember = mayTakeOver !== undefined && this.phase === "active" && this.#grantedBefore === undefined;
     return asksNewMember ? backoffMs(this.#retries, retryMs, LONGEST_RETRY * retryMs) : retryMs;
+  }
+
+  /**
+   * Backs off the claims of waiting shards. A claim is rarely lost, because a member keeps it until it can grant it. But
+   * a busy member reads it late, and the repetitions of many shards would arrive faster than the member handles them.
+   */
+  #mayRepeat(now: number): boolean {
+    const { mayTakeOver, retryMs } = this.#context;
+    if (mayTakeOver === undefined || this.phase !== "claiming") return true;
+    if (now < this.#repeats.nextAt) return false;
+    const count = this.#repeats.count + 1;
+    this.#repeats = { count, nextAt: now + backoffMs(count, retryMs, LONGEST_REPEAT * retryMs) };
+    return true;
   }
 
   #claimed(from: string, message: ClaimMessage, now: number): void {
