@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import { quietLogger } from "@rollcall/membership";
-import { VirtualClock } from "@rollcall/testkit";
+import { SimulatedLeases, seededRandom, VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 import { Fences } from "../../src/lease/fences.js";
 
@@ -19,4 +19,16 @@ it("owners stop waiting for a registry that fails, even if the timer fires early
   await virtual.advance(3_000);
   fences.stop();
   expect(floors).toEqual([undefined]);
+});
+
+it("fourteen nodes that ask at once get their tokens without a backoff", async () => {
+  const [clock, random, tripMs] = [new VirtualClock(), seededRandom(1), 10];
+  const leases = new SimulatedLeases({ clock, random, lagMs: [tripMs, tripMs] });
+  const context = { key: "fence", clock, random, logger: quietLogger };
+  const nodes = Array.from({ length: 14 }, () => new Fences({ ...context, lease: leases.lease(clock) }));
+  for (const { renew } of nodes) renew();
+  await clock.advance(nodes.length * tripMs);
+  const floors = new Set(nodes.map(({ floor }) => floor()));
+  for (const fences of nodes) fences.stop();
+  expect([...floors]).toEqual(nodes.map(() => expect.any(Number)));
 });

@@ -151,15 +151,19 @@ export function inMemoryLease(options: InMemoryLeaseOptions = {}): InMemoryLease
     ...timing,
     clock,
     name,
-    async take(key, { owner, ttlMs, started }) {
-      const seen = store.tokenOf(key) ?? 0;
-      const token = await request("take", key, () => {
-        const taken = store.take(key, owner, ttlMs, seen);
-        // In the registry of an adapter, the handle is known before the request.
-        if (taken !== undefined) started(taken);
-        return taken;
-      });
-      return token === undefined ? undefined : { token, handle: token };
+    async take(key, { owner, signal, ttlMs, started }) {
+      for (;;) {
+        const seen = store.tokenOf(key) ?? 0;
+        const { holder, token } = await request("take", key, () => {
+          const taken = store.take(key, owner, ttlMs, seen);
+          // In the registry of an adapter, the handle is known before the request.
+          if (taken !== undefined) started(taken);
+          return { holder: store.ownerOf(key), token: taken };
+        });
+        if (token !== undefined) return { token, handle: token };
+        // Try again if another request of the same owner came first. Only another owner is a reason to refuse.
+        if (holder !== owner || signal.aborted) return undefined;
+      }
     },
     renew: (key, token) => request("renew", key, () => store.renew(key, token)),
     give: (key, token) => request("give", key, () => store.give(key, token)),
