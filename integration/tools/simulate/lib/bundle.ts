@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { Operation } from "@rollcall/testkit";
 import { build, type Plugin } from "esbuild";
 import { fromSources, WITH_REQUIRE } from "../../../../scripts/lib/from-sources.ts";
 import { REPOSITORY } from "../../../../scripts/lib/workspace.ts";
@@ -25,9 +26,11 @@ export interface Mutant extends Patch {
   readonly stored?: boolean;
   /**
    * For a fault that is rare otherwise. With a store: the step that the scenarios repeat, such as `kill while the store
-   * fails`. With a backend: a regular expression that their description has to match.
+   * fails`. With a backend or with `operations`: a regular expression that their description has to match.
    */
   readonly focus?: string;
+  /** Replaces the generated operations of the scenarios with faults. */
+  readonly operations?: readonly Operation[];
   /** Whether scenarios with lists, idempotency keys and sends have to detect it. */
   readonly transfers?: boolean;
   /** Whether scenarios with a supervisor have to detect it. */

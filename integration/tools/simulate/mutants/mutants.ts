@@ -173,6 +173,14 @@ export const MUTANTS: readonly Mutant[] = [
     fault: "a call to a singleton is repeated after its node is down",
     file: "packages/actors/src/kernel/calls/call-errors.ts",
     edits: [['new Set(["UNKNOWN_ACTOR",', 'new Set(["NODE_DOWN", "UNKNOWN_ACTOR",']],
+    focus: "with actors",
+    // The first node has the singleton. It handles calls whose responses never arrive, and then crashes.
+    operations: [
+      ...[0, 1, 2, 3, 4].map((node) => ({ kind: "start", node, thenMs: 3_000 }) as const),
+      { kind: "one-way", from: [0], to: [1, 2, 3, 4], thenMs: 1_000 },
+      { kind: "kill", node: 0, thenMs: 0 },
+      { kind: "heal", thenMs: 30_000 },
+    ],
   },
   {
     invariant: "a call that is refused is not handled",

@@ -12,11 +12,9 @@ const TWICE = "the same seed gives the same trace";
 /** Searches for a seed that detects a fault: `knownSeed`, then from 1 to `lastSeed`. */
 export async function runMutant(mutant: Mutant, lastSeed: number, knownSeed?: number): Promise<Finding> {
   const { invariant: check, outages = false, plannedMoves = false, sides = false, stored = false } = mutant;
-  const { focus, transfers = false } = mutant;
-  return await run(
-    { lastSeed, knownSeed, twice: check === TWICE, outages, plannedMoves, sides, stored, transfers, check, focus },
-    mutant,
-  );
+  const { focus, operations, transfers = false } = mutant;
+  const scenarios = { outages, plannedMoves, sides, stored, transfers, focus, ...(operations && { operations }) };
+  return await run({ lastSeed, knownSeed, twice: check === TWICE, check, ...scenarios }, mutant);
 }
 
 /** Searches for a seed that fails with the unchanged code. */

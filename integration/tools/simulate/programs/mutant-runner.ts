@@ -2,6 +2,7 @@
  * Runs seeds from 1 on until one fails, and prints the failure as a line of JSON. Bundled with a fault, and run in
  * its own process.
  */
+import { describeScenario, type Operation } from "@rollcall/testkit";
 import { runScenario } from "../lib/run-scenario.ts";
 import { makeOutagePlan } from "../outages/outage-plan.ts";
 import { runOutages } from "../outages/run-outages.ts";
@@ -21,6 +22,7 @@ export interface MutantTask {
   readonly stored?: boolean;
   readonly transfers?: boolean;
   readonly focus?: string | undefined;
+  readonly operations?: readonly Operation[];
   /** Whether one fault strikes a supervised cluster. */
   readonly sides?: boolean;
   readonly outages?: boolean;
@@ -52,8 +54,10 @@ async function firstFailure({
     : ({ nodes: sides ? ([2, 30] as const) : outages ? ([1, 6] as const) : ([5, 9] as const), steps: 25 } as const);
   const runWithStore = stored ? runStored : transfers ? runTransfers : undefined;
   const run = runWithStore ?? (sides ? runSides : outages ? runOutages : runScenario);
-  const focus = new RegExp((outages && task.focus) || "");
-  const isInFocus = (seed: number) => !outages || focus.test(makeOutagePlan(seed, scenario.nodes).about);
+  const about = (seed: number) =>
+    outages ? makeOutagePlan(seed, scenario.nodes).about : describeScenario(seed, scenario);
+  const focus = outages || task.operations ? task.focus : undefined;
+  const isInFocus = (seed: number) => focus === undefined || new RegExp(focus).test(about(seed));
   for (let turn = 0, tried = 0; tried <= lastSeed; turn++) {
     const seed = turn === 0 ? knownSeed : turn;
     if (turn === knownSeed || !isInFocus(seed)) continue;
