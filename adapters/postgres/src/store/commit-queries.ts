@@ -7,6 +7,8 @@ import { SYNCHRONOUS } from "../server/durability.js";
 import { byId, DURABLE, integer, keptText, MICROSECONDS, NO_SCAN, type Query, recordset, SAME_ID } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
+const PLACES = "SELECT string_agg(place::text, ',') AS places FROM written";
+
 /**
  * One row: `places` in `writes` of those that were applied, with commas, or null. A lone write may have no row but a count,
  * which both sides handle faster.
@@ -16,24 +18,25 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
   if (writes.length === 1 && typeof first?.state === "string" && first.alarms.length === 0 && !first.isLast) {
     return loneCommitQuery(tables, first, first.state);
   }
-  const values: string[] = [];
-  const add: Add = (text) => value(values.push(text));
   const rows = writes
     .map(({ collection, guard, key, state, version }, place) => ({ collection, key, version, state, guard, place }))
     .sort(byId);
+  if (writes.every(({ alarms, guard, isLast }) => alarms.length === 0 && !guard && !isLast)) {
+    const text = plainUpdates(tables);
+    return { settings: DURABLE, text, values: columnsOf(rows), locksRows: true, prepared: [text], ids: writes };
+  }
   const [updated, created] = [rows.filter(({ guard }) => !guard), rows.filter(({ guard }) => guard)];
-  const update = `UPDATE ${tables.states} AS stored SET version = stored.version + 1,
-      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
-    FROM ${unnested(updated, add)} WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
+  const values = columnsOf(updated);
+  const update = updateOf(tables);
   const written =
     created.length === 0
       ? `written AS (${update})`
-      : `updated AS (${update}), created AS (${creationOf(tables, created, add)}),
+      : `updated AS (${update}), created AS (${creationOf(tables, created, values)}),
         written AS (TABLE updated UNION ALL TABLE created)`;
   const given: Given = (rows, columns) => recordset(values.push(JSON.stringify(rows)), columns);
   const steps = [written, ...alarmSteps(tables, writes, given)];
   const removal = removalOf(tables, writes, given);
-  const text = `WITH ${steps.join(", ")} SELECT string_agg(place::text, ',') AS places FROM written${removal}`;
+  const text = `WITH ${steps.join(", ")} ${PLACES}${removal}`;
   const isFrequent = steps.length === 1 && !removal;
   return {
     settings: DURABLE,
@@ -45,6 +48,8 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
     ...(isFrequent && { prepared: [text] }),
   };
 }
+
+const plainUpdates = keptText((tables) => `WITH written AS (${updateOf(tables)}) ${PLACES}`);
 
 const loneCreation = keptText(
   ({ states }) => `INSERT INTO ${states} (collection, key, version, state)
@@ -71,17 +76,25 @@ function holdsGuard(states: string, collection: string, key: string, version: st
     FOR SHARE SKIP LOCKED)`;
 }
 
-/** Adds a value to a query, and returns the expression for it. */
-type Add = (text: string) => string;
 type PlacedWrite = Pick<RecordWrite, "collection" | "guard" | "key" | "state" | "version"> & { readonly place: number };
 
-function creationOf({ states }: StoreTables, rows: readonly PlacedWrite[], add: Add): string {
+/** Its columns are the first values of the query. */
+function updateOf({ states }: StoreTables): string {
+  return `UPDATE ${states} AS stored SET version = stored.version + 1,
+      state = CASE change WHEN 'set' THEN given.state WHEN 'keep' THEN stored.state END
+    FROM ${unnested(1)} WHERE ${SAME_ID} AND stored.version = given.version RETURNING place`;
+}
+
+/** Adds its columns to `values`. */
+function creationOf({ states }: StoreTables, rows: readonly PlacedWrite[], values: string[]): string {
   const guards = rows.map(({ guard }) => guard as RecordGuard);
-  const given = unnested(rows, add, {
+  const further = {
     guard_collection: guards.map(({ collection }) => collection),
     guard_key: guards.map(({ key }) => key),
     guard_version: guards.map(({ version }) => String(integer(version))),
-  });
+  };
+  const given = unnested(values.length + 1, Object.keys(further));
+  values.push(...columnsOf(rows, Object.values(further)));
   // An `INSERT` returns only columns of its table, and a join with `given` could compare each row with all others.
   const places = Object.fromEntries(
     rows.map(({ collection, key, place }) => [`${collection.length} ${collection}${key}`, place]),
@@ -90,27 +103,35 @@ function creationOf({ states }: StoreTables, rows: readonly PlacedWrite[], add: 
     SELECT collection, key, version + 1, CASE change WHEN 'set' THEN state END FROM ${given}
     WHERE ${holdsGuard(states, "given.guard_collection", "given.guard_key", "given.guard_version")}
     ON CONFLICT (collection, key) DO NOTHING
-    RETURNING ((SELECT ${add(JSON.stringify(places))}::jsonb) ->> (length(collection) || ' ' || collection || key))::integer AS place`;
+    RETURNING ((SELECT ${value(values.push(JSON.stringify(places)))}::jsonb) ->> (length(collection) || ' ' || collection || key))::integer AS place`;
 }
 
-/** The table `given`. It is sent in columns, because both sides would spend a fifth of their time on states inside JSON. */
-function unnested(rows: readonly PlacedWrite[], add: Add, further: Record<string, string[]> = {}): string {
-  const texts = {
-    collection: rows.map(({ collection }) => collection),
-    key: rows.map(({ key }) => key),
-    state: rows.map(({ state }) => state ?? ""),
+/** The values for {@link unnested}. They are columns, because both sides would spend a fifth of their time on states inside JSON. */
+function columnsOf(rows: readonly PlacedWrite[], further: readonly string[][] = []): string[] {
+  const texts = [
+    rows.map(({ collection }) => collection),
+    rows.map(({ key }) => key),
+    rows.map(({ state }) => state ?? ""),
     ...further,
-  };
-  const [separator, ...strings] = joined(Object.values(texts)).map(add);
-  const changes = rows.map(({ state }) => (state === undefined ? "keep" : state === null ? "delete" : "set"));
+  ];
+  return [
+    ...joined(texts),
+    `{${rows.map(({ state }) => (state === undefined ? "keep" : state === null ? "delete" : "set"))}}`,
+    `{${rows.map(({ version }) => integer(version))}}`,
+    `{${rows.map(({ place }) => place)}}`,
+  ];
+}
+
+/** The table `given`. @param first the number of the first value from {@link columnsOf}, which is the separator */
+function unnested(first: number, further: readonly string[] = []): string {
+  const texts = ["collection", "key", "state", ...further];
+  const column = (at: number) => value(first + 1 + at);
   const columns = [
-    ...strings.map((string) => `string_to_array(${string}, ${separator})`),
-    `${add(`{${changes}}`)}::text[]`,
-    `${add(`{${rows.map(({ version }) => integer(version))}}`)}::bigint[]`,
-    `${add(`{${rows.map(({ place }) => place)}}`)}::integer[]`,
+    ...texts.map((_, at) => `string_to_array(${column(at)}, ${value(first)})`),
+    ...["text", "bigint", "integer"].map((type, at) => `${column(texts.length + at)}::${type}[]`),
   ];
   // The planner does not look into subqueries, so the plan does not depend on the size of a batch.
-  return `unnest((SELECT ${columns.join("), (SELECT ")})) AS given (${Object.keys(texts)}, change, version, place)`;
+  return `unnest((SELECT ${columns.join("), (SELECT ")})) AS given (${texts}, change, version, place)`;
 }
 
 /** Adds rows to the values of a query, and returns their {@link recordset}. */
