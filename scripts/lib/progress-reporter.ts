@@ -34,7 +34,13 @@ export default class ProgressReporter extends MinimalReporter {
   override onTestModuleEnd(module: TestModule): void {
     super.onTestModuleEnd(module);
     this.#running.delete(module.relativeModuleId);
-    if (module.state() === "failed") this.#failed++;
+    if (module.state() === "failed") {
+      this.#failed++;
+      // The details follow at the end of the run, which can be half an hour away.
+      const [test] = module.children.allTests("failed");
+      const [error] = test?.result().errors ?? module.errors();
+      this.log(`Failed: ${module.relativeModuleId} > ${test?.fullName ?? ""}: ${error?.message.slice(0, 300) ?? ""}`);
+    }
     const tenths = () => Math.floor((10 * this.#ended) / this.#files);
     const before = tenths();
     this.#ended++;
