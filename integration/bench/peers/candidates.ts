@@ -30,7 +30,8 @@ export async function startCandidates(processes: Processes, url: string, withPee
 
 export function installPeers(): void {
   const install = ["install", "--no-save", "--prefer-offline", "--ignore-scripts", "--prefix", PROJECT];
-  execFileSync("npm", install, { stdio: "inherit" });
+  // `npm run` passes on the settings of the repository, which leave out peer dependencies.
+  execFileSync("npm", [...install, "--legacy-peer-deps=false"], { stdio: "inherit" });
 }
 
 export async function startEffect(processes: Processes, url: string): Promise<number> {
