@@ -3,12 +3,14 @@
 import { once } from "node:events";
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect } from "node:net";
+import { userInfo } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { createServer } from "node:tls";
 import { faultProxy } from "@rollcall/conformance";
 import { systemClock } from "@rollcall/core";
 import { type PostgresDiscoveryOptions, postgresDiscovery } from "@rollcall/postgres";
+import pg from "pg";
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Authority } from "../../harness/certificates.ts";
 import { temporaryFolder } from "../../harness/cleanup.ts";
@@ -120,6 +122,15 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
     ["certified@localhost?sslcert=CERT&sslkey=KEY", { ca }, FINE],
   ])("of the form %s is combined with the option tls (%#)", async (short, tls, expected) => {
     expect(await lookup({ url: urlOf(short), tls })).toMatch(expected);
+  });
+
+  it("without a user names that of the operating system, also if USER was not set", async () => {
+    const { user } = pg.defaults;
+    onTestFinished(() => void Object.assign(pg.defaults, { user }));
+    pg.defaults.user = undefined;
+    vi.stubEnv("PGUSER", "");
+    const url = `postgres://127.0.0.1:${server.port}/postgres`;
+    expect(await lookup({ url, password: "wrong" })).toContain(`user "${userInfo().username}"`);
   });
 
   it("can be left out if the variables of libpq are set", async () => {

@@ -56,7 +56,7 @@ async function authenticate({ server, destination, Client }: Dialer, socket: Soc
   const { login, channelBinding } = destination;
   // `pg` expects to connect the socket itself.
   const stream = () => Object.assign(socket, { connect: () => process.nextTick(() => socket.emit("connect")) });
-  const client = new Client({
+  const config = {
     ...login,
     host,
     port,
@@ -65,11 +65,23 @@ async function authenticate({ server, destination, Client }: Dialer, socket: Soc
     sslnegotiation: "postgres",
     ...(server.password !== undefined && { password: () => currentPassword(server) }),
     enableChannelBinding: channelBinding !== "disable" && socket instanceof TLSSocket,
-  } as ClientConfig);
+  } as ClientConfig;
+  let client = new Client(config);
+  // Ask the operating system, as libpq does. `pg` only reads `USER`, which containers lack.
+  if (!client.user) client = new Client({ ...config, user: systemUser() });
   // Requests have the error, too. Without a listener, it would end the process.
   client.on("error", () => {});
   await (channelBinding === "require" ? connectBound(client, socket) : client.connect());
   return client;
+}
+
+function systemUser(): string | undefined {
+  try {
+    return process.getBuiltinModule("node:os").userInfo().username;
+  } catch {
+    // The user id has no name. The server then refuses the login, and that error names the option.
+    return undefined;
+  }
 }
 
 /** `pg` can only prefer channel binding. A server without it gets no password, and must not skip the proof. */
