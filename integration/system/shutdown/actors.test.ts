@@ -1,4 +1,4 @@
-import { setTimeout as pause } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
@@ -68,7 +68,8 @@ describe.each([
     const trays = entities(system).host("tray", { actor: printerClass(never).Printer });
     const { Printer, begun } = printerClass(async () => {
       await expect.poll(() => system.cluster.situation.code).not.toBe("UP");
-      await pause(300);
+      // If the node did not wait for this call, it would stop its entities in the turn in which it begins to leave.
+      await nextTurn();
       return await trays.get("b").ping();
     });
     const shutdown = shutdownOf(system);

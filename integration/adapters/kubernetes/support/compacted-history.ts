@@ -18,7 +18,7 @@ export function compactedHistory(start: () => Promise<ApiServer>): void {
     fixture.proxy.delay(300);
     const { bytesBack } = fixture.proxy;
     const looking = fixture.lookup();
-    while (fixture.proxy.bytesBack - bytesBack < 20_000) await new Promise((resolve) => setTimeout(resolve, 5));
+    await expect.poll(() => fixture.proxy.bytesBack - bytesBack, { interval: 5 }).toBeGreaterThan(20_000);
     await fixture.delete(SLICES, "s-0");
     await server.compact();
     // A continued list would contain deleted instances.
@@ -34,12 +34,12 @@ export function compactedHistory(start: () => Promise<ApiServer>): void {
     const subscriber = await fixture.subscribe({ watchMs: 1_000 });
     await subscriber.lists("10.1.0.1");
     fixture.proxy.hold();
+    // A quiet watch sends only its end. The next watch then starts at a compacted version.
+    await expect.poll(() => fixture.proxy.withheld).toBeGreaterThan(0);
     // A change of another service, which the watch does not receive.
     await fixture.create(SLICES, slice("others", "two", { endpoints: [endpoint(2)] }));
     await fixture.create(SLICES, slice("orders", "three", { endpoints: [endpoint(3)] }));
     await fixture.delete(SLICES, "one");
-    // The watch ends in this time, and the next one starts at a compacted version.
-    await new Promise((resolve) => setTimeout(resolve, 1_500));
     await server.compact();
     fixture.proxy.pass();
     await subscriber.lists("10.1.0.3");
