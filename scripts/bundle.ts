@@ -1,6 +1,6 @@
 /**
  * Bundles each package that every node loads, and each backend for a server, into few files, because loading a module
- * costs more than running it; see docs/decisions/0007-one-file-per-package.md. `tsc -b` writes the types. Also writes
+ * costs more than running it; see docs/decisions/0007-packages-that-every-node-loads-are-bundled.md. `tsc -b` writes the types. Also writes
  * the page of `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";

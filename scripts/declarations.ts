@@ -1,6 +1,6 @@
 /**
  * Keeps new members of the classes that only deprecated exports expose out of the declarations. See
- * docs/decisions/0020-members-that-only-the-node-calls.md.
+ * docs/decisions/0020-what-a-release-has-declared-stays.md.
  *
  * Run it after actors is compiled, and before its dependents are. They then check the published declarations, and not
  * the mix of complete and reduced files that an incremental build leaves.

@@ -10,7 +10,7 @@ export interface Exceptions {
 
 export const NO_EXCEPTIONS: Exceptions = { notForPrograms: {}, madeByRollcall: {} };
 
-/** These lists may only shrink, and no other release gets one. See docs/decisions/0020-members-that-only-the-node-calls.md. */
+/** These lists may only shrink, and no other release gets one. See docs/decisions/0020-what-a-release-has-declared-stays.md. */
 const OF_FIRST_RELEASE: Exceptions = {
   notForPrograms: {
     "ActorRuntime.constructor": "its parameter has more members, and programs only pass on the one that they received",

@@ -1,4 +1,4 @@
-/** Earlier releases have exported these names, so they stay. See docs/decisions/0020-members-that-only-the-node-calls.md. */
+/** Earlier releases have exported these names, so they stay. See docs/decisions/0020-what-a-release-has-declared-stays.md. */
 
 export {
   /** @deprecated Internal. */ Queue,
