@@ -1,4 +1,4 @@
-/** `npm run release`: the steps of a release. See "Releases" in CONTRIBUTING.md. */
+/** `npm run release`: the steps of a release. See RELEASING.md. */
 import { parseArgs } from "node:util";
 import { REPOSITORY } from "./lib/workspace.ts";
 import { publish } from "./release/publish.ts";

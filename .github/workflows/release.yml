@@ -1,5 +1,5 @@
 # Publishes each version that is not on npm yet, and pushes its tag. If a run fails, the next run does the rest.
-# "Releases" in CONTRIBUTING.md lists the steps before and after a run.
+# RELEASING.md lists the steps before and after a run.
 name: Release
 
 on:

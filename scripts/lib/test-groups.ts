@@ -1,5 +1,5 @@
 /**
- * The name or the folder of a test says to which group it belongs; see "Tests" in CONTRIBUTING.md. Groups are glob
+ * The name or the folder of a test says to which group it belongs; see integration/README.md. Groups are glob
  * patterns, relative to the root.
  */
 import { matchesGlob } from "node:path";
