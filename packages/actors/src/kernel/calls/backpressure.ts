@@ -17,6 +17,8 @@ export interface BackpressureContext {
  *
  * A delayed call keeps its actor busy. So the delay ends if the other node stops reading: it must not block the callers
  * on further nodes.
+ *
+ * At most `mailboxSize` calls are delayed for a reentrant actor.
  */
 export class Backpressure implements Work {
   /** Whether a call has to be passed to {@link delay}. It must not overtake those that wait. Read for each call. */

@@ -114,6 +114,18 @@ export type MethodsOf<Actor> = Actor extends {
  * A reference to an actor on any node. The reference has the actor's distributed methods. Each method returns a
  * promise, except that a generator returns an iterator of its values. You can send a reference in calls and messages.
  * `actorId` returns the id of the actor.
+ *
+ * While the actor's node is unreachable, calls wait. They fail with `CONGESTED` if too much waits to be sent, and with
+ * `NODE_DOWN` when the node is downed. Calls to a singleton or an entity that were never written to a connection wait
+ * for the next owner instead. If a connection breaks, the nodes resend what was lost, and each call is still handled
+ * once.
+ *
+ * A generator runs in the context of its call, and its stream counts as up to two calls in flight. It waits in `yield`
+ * while about 256 kB of values are unread. A `break` waits at most 100 ms for the generator's `finally`.
+ *
+ * When an actor stops, its streams end after the last call, and before `onPassivate` and `onStop`. The reader gets
+ * `ACTOR_STOPPED`, unless the generator throws an error of its own. If a generator ignores its signal, the node logs a
+ * warning after 2 s, and stops the actor anyway.
  */
 export type ActorRef<Actor extends AnyActor = AnyActor> = AnyActorRef & {
   readonly [Name in MethodsOf<Actor> & keyof Actor]: Remotely<Actor[Name]>;

@@ -62,11 +62,20 @@ export interface AnyActorRef {
   readonly [ACTOR]: unknown;
 }
 
-/** Options for calls. */
+/**
+ * Options for calls.
+ *
+ * A call that times out or is aborted before it has begun leaves the mailbox, but can still begin while its
+ * cancellation is in flight. Waiting calls also leave the mailbox if the caller's node has crashed or was downed. The
+ * calls of a node that has left gracefully still run. If the method has begun, it continues, and its response is
+ * dropped.
+ */
 export interface CallOptions {
   /**
    * How long the caller waits for the response, in milliseconds. The calls that the method makes do not inherit this
    * timeout. Default `settings.actors.callTimeoutMs`.
+   *
+   * The time includes the transfer of large values. With `Infinity`, the call waits until the actor's node is down.
    */
   readonly timeoutMs?: number | undefined;
   /**

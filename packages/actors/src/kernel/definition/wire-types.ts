@@ -18,6 +18,8 @@ export interface WireType<T extends object = any, Wire = any> {
 /**
  * Defines a type for `settings.actors.types`. The function returns its argument unchanged. It lets the compiler check
  * that `class`, `encode` and `decode` fit together, which the compiler does not do for a literal in an array.
+ *
+ * Only the result of `encode` travels. So an error of such a type arrives without its causes.
  */
 export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireType<T, Wire> {
   return type;
@@ -29,6 +31,9 @@ export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireT
  *
  * The receiving node creates the error without calling its constructor. Getters of private fields (`#name`) become
  * plain fields. If methods of the class use private fields, define a {@link wireType} instead.
+ *
+ * A subclass arrives as its nearest registered superclass. An error that is too large, or has a field that cannot be
+ * sent, arrives as `REMOTE_ERROR`, whose message says why.
  *
  * @param name default: the name of the class. Set it if the program is minified.
  */

@@ -64,6 +64,10 @@ interface ChainsContext {
  * that. Instead, a node tells the calling node what a slow call waits for, and that node tells its own callers.
  *
  * A chain never fails a call early, because a method need not await a call that it has made.
+ *
+ * To keep calls fast, a node follows only the first 1,000 calls of each class, and 1,000 more after each timeout. So a
+ * busy node may name a cycle only when the deadlock happens again. A cycle through several nodes takes about a second
+ * to become known. The calls of hooks, alarms and generators are not followed.
  */
 export class CallChains {
   readonly #context: ChainsContext;

@@ -21,7 +21,13 @@ interface Thrower {
   readonly method: string;
 }
 
-/** Logs the errors that methods throw, because their stacks do not leave this node. */
+/**
+ * Logs the errors that methods throw, because their stacks do not leave this node.
+ *
+ * This includes generators and the receivers of sends. Likely bugs and failed system calls have the level `error`.
+ * Aborts and the errors of inner calls have `info`, and other errors have `warn`. Each kind of error is logged once a
+ * minute for each method of a class, and the field `repeated` counts the errors that were left out.
+ */
 export class ErrorLog {
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
   readonly #types: WireTypes;

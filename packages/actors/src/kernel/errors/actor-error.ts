@@ -27,7 +27,17 @@ export const ACTOR_ERROR_CODES = Object.freeze({
 
 export type ActorErrorCode = keyof typeof ACTOR_ERROR_CODES;
 
-/** An error that was thrown on another node. */
+/**
+ * An error that was thrown on another node.
+ *
+ * The caller gets it in a `REMOTE_ERROR`, also if the method has passed on the error of an inner call, such as a
+ * timeout. An error without a message gets a description, such as the inner errors of an `AggregateError` or the fields
+ * of a plain object.
+ *
+ * The `cause` of the caller's error describes up to five nested causes. Each is an `Error` with its name, its `code`
+ * and the first 2,000 characters of its message, without the credentials that Rollcall recognises. An error that was
+ * stored for an idempotency key or a send has no causes.
+ */
 export interface RemoteFailure {
   readonly name: string;
   readonly message: string;
@@ -53,7 +63,12 @@ export interface ActorErrorDetails {
 
 const MARK = Symbol.for("@rollcall/cluster.ActorError");
 
-/** The error that calls and actors fail with. Recognise it with {@link isActorError}, not `instanceof`. */
+/**
+ * The error that calls and actors fail with. Recognise it with {@link isActorError}, not `instanceof`.
+ *
+ * Its stack lists the functions that await the call. A function that only returns the promise, or uses `.then()`, does
+ * not appear, so write `return await cart.count()`.
+ */
 export class ActorError extends Error {
   override readonly name = "ActorError";
   readonly code: ActorErrorCode;
@@ -103,6 +118,10 @@ const MAY_HAVE_RUN = Symbol.for("@rollcall/cluster.mayHaveRun");
  * Returns true if the method of a failed call has certainly not begun and never will. You can then repeat the call
  * without the risk that it takes effect twice. Returns false for an error that the method threw, and whenever the
  * outcome is unknown. The result does not say whether another attempt can succeed.
+ *
+ * The result is also false for an error that a method passes on from a call of its own, whatever its code, for the
+ * reason of an abort, and for a stream that was opened. To repeat such calls safely, use an `idempotencyKey`. An actor
+ * without a store has to recognise a repetition by itself, for example by an id in the arguments.
  */
 export function isSafeToRepeat(error: unknown): boolean {
   if (!isActorError(error)) return false;

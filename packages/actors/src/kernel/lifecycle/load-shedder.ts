@@ -26,6 +26,9 @@ export function hasWaitedLong({ timeoutMs = Infinity, waitsSince = Infinity }: D
  *
  * An estimate alone refuses nothing. An actor is overloaded when the first call in its mailbox is about to time out,
  * and the last call is expected to time out, too. After a burst that fits or after a pause, the last call has enough time.
+ *
+ * The estimate comes from the recent durations of each method. The overload ends when the actor is idle, or has refused
+ * no call for the length of a timeout. The accepted calls keep their order.
  */
 export class LoadShedder {
   readonly #durations = new CallDurations();

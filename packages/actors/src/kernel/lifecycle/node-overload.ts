@@ -7,6 +7,9 @@ const WAIT_SHARE = 0.5;
 /**
  * Decides which calls a node refuses if its actors together need more time than its event loop has. Their mailboxes are
  * short, so no `LoadShedder` notices that each call begins just before it times out.
+ *
+ * The overload begins when a call times out while its actor only waits for its turn. It ends when the actors no longer
+ * wait for each other, or after the length of that timeout.
  */
 export class NodeOverload {
   readonly #turns: Pick<TurnScheduler, "crowdedSince">;

@@ -4,6 +4,9 @@ import type { Activation, ActivationHost } from "./activation.js";
 /**
  * Frees the actors of one type from methods and handlers that never end. A call hangs if no caller waits for it, and
  * other calls wait behind it. It is reported after the default timeout of a call, and given up after `hookTimeoutMs`.
+ *
+ * The time counts from the start of the method. When the instance is given up, the method's signal aborts, `onStop`
+ * runs, and the instance cannot write any more.
  */
 export class HungCalls {
   readonly #host: ActivationHost;
