@@ -10,27 +10,49 @@ export interface WorkerHooks<State = unknown> extends EntityHooks<State> {
    *
    * `run` must keep running until the signal aborts. If `run` throws or returns earlier, a new instance starts after a
    * backoff. To end the worker for good, return `FINISHED`. The next instance starts only after `run` has ended.
+   *
+   * The writes of `run` are committed as they are made. If your client library works with event listeners, await a
+   * promise that resolves when the signal aborts, and rejects when the client reports an error.
+   *
+   * A stop waits for `run`, and then calls `onPassivate` and `onStop`. So `run` must await neither
+   * `this.context.stop()` nor another actor that removes this worker. If `run` ignores its signal, the node eventually
+   * stops waiting, as it does for a slow hook.
    */
   run(signal: AbortSignal): Promise<unknown>;
 }
 
-/** An actor class for workers, with options. */
+/**
+ * An actor class for workers, with options.
+ *
+ * Workers take the options of entities, except `placement` and `maxLive`.
+ */
 export interface WorkerSpec<Class extends ActorClass> extends Omit<EntitySpec<Class>, "placement" | "maxLive"> {
   /**
    * A fixed number of workers, with the keys `"0"`, `"1"` and so on. If the hosts have different values, the value of
    * the oldest host applies. Without `count`, you manage the keys with `add` and `remove`, which needs a store.
+   *
+   * With `count`, only workers that use `this.context.storage` need a store, and returning `FINISHED` is a failure.
    */
   readonly count?: number | undefined;
   /**
    * Whether each run ends with `FINISHED`. Rebalancing does not interrupt such a run, and a deploy waits for it. Default:
    * true for the first 10 minutes of a run, if a worker of the type has finished in the last 10 minutes.
+   *
+   * Set it to `false` if most workers of the type are endless, so that they never delay a deploy.
    */
   readonly finishes?: boolean | undefined;
-  /** Maximum number of workers that this node starts in a second. May be below 1. Default 1,000. */
+  /**
+   * Maximum number of workers that this node starts in a second. May be below 1. Default 1,000.
+   *
+   * Restarts count, too. To limit the starts in the whole cluster, wait for a shared rate limit at the beginning of
+   * `run`.
+   */
   readonly startsPerSecond?: number | undefined;
   /**
    * The delay after the first failure of a worker, in milliseconds. The delay doubles with each further failure.
    * Default 1,000.
+   *
+   * Each delay varies randomly by 20 %. While the store is unavailable, a worker tries to start at least every 2 s.
    */
   readonly minBackoffMs?: number | undefined;
   /**
@@ -53,6 +75,8 @@ export interface WorkerType<Actor extends AnyActor> extends EntityType<Actor> {
   /**
    * Removes a key, and resolves when its worker has stopped. The stored values of the worker stay until you call
    * `erase`. If a worker removes its own key in `run`, the promise resolves as soon as the key is removed.
+   *
+   * If the worker has not stopped after 30 s, the promise rejects with `TIMED_OUT`. The key is removed anyway.
    *
    * @returns false if the key was not there
    * @throws ActorError like {@link add}

@@ -11,6 +11,14 @@ export interface Workers {
   /**
    * Lets this node run workers of a type, as long as it is up.
    *
+   * The hosts share the workers by their `capacity`. Equal hosts may differ by one worker, or by 5 %. A few workers go
+   * to the hosts that have the fewest workers of other types, but the even spread of each type comes first. If a node
+   * is lost, only its own workers move. The workers of one shard always run on the same node. With `count`, each of the
+   * first 1,024 workers has a shard of its own.
+   *
+   * With `settings.node.version`, a rolling update that starts each new node before it stops an old node moves each
+   * worker once. Until the old node stops, the new node runs no workers: see `spareMs`.
+   *
    * @param type the same on all nodes: letters, digits, `_` and `-`
    * @param args the arguments of the constructor after the key
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` or `SHUT_DOWN`

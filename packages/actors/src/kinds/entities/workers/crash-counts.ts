@@ -34,6 +34,12 @@ interface Message {
  * Counts how often the node of a worker has crashed soon after the worker's start. The surviving hosts keep the counts,
  * because workers need no store. After a crash, each host announces its starts to the other hosts, since it may not
  * live to report their outcome. A cluster without crashes sends nothing.
+ *
+ * A worker waits for 2 s after its second crash in a row, for 8 to 12 s after the third, and then four times as long
+ * each time. The suspicion ends when the worker has run for 30 s, or is restarted or removed. No host can see which
+ * code has ended a process, so healthy workers can be suspected until the random part of the waits separates them.
+ *
+ * If no host survives, the next host counts in the worker's record. Without a store, the worker then does not wait.
  */
 export class CrashCounts {
   readonly #services: ActorServices;

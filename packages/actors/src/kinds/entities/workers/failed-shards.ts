@@ -20,7 +20,16 @@ interface OwnFailure extends ShardFailure {
   lastAt: number;
 }
 
-/** The shards whose workers have kept failing on a host. Each host advertises its own, so a new process has none. */
+/**
+ * The shards whose workers have kept failing on a host. Each host advertises its own, so a new process has none.
+ *
+ * A host can be the cause, for example if it lacks a network route. A shard moves only if all its workers keep failing,
+ * and failures of the store do not count. A worker that fails everywhere visits the hosts in turn, and keeps its
+ * backoff. No healthy worker moves in exchange.
+ *
+ * So the shares stay uneven while a host remembers a shard: for 5 minutes after the shard's last move, and for up to an
+ * hour after relapses. Meanwhile, the host still gets new keys and the workers of lost nodes.
+ */
 export class FailedShards {
   readonly #services: ActorServices;
   /**
