@@ -12,7 +12,7 @@ export interface Entities {
   /**
    * Makes this node a host of an entity type. While the node is up, it owns a share of the type's keys.
    *
-   * @param type the name of the type, which must be the same on all nodes: letters, digits, `_` and `-`
+   * @param type the name of the type, which must be the same on all nodes: 1 to 64 letters, digits, `_` and `-`
    * @param actor an actor class with options, such as `{ actor: Room, store: true }`
    * @param args the arguments that the constructor gets after the key
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or
@@ -27,7 +27,7 @@ export interface Entities {
   /**
    * Makes this node a host of an entity type. While the node is up, it owns a share of the type's keys.
    *
-   * @param type the name of the type, which must be the same on all nodes: letters, digits, `_` and `-`
+   * @param type the name of the type, which must be the same on all nodes: 1 to 64 letters, digits, `_` and `-`
    * @param actor an actor class, or a class with options. The class may have the hooks of `EntityHooks`
    * @param args the arguments that the constructor gets after the key
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION`, `NAME_TAKEN` if the node hosts the type already, or
@@ -52,6 +52,9 @@ export interface Entities {
    * Stops hosting a type on this node. The node passivates its entities of that type, and hands their states to the
    * next owners. The promise resolves when the handover is complete. References keep working, and the node may host the
    * type again later.
+   *
+   * The next `host` may pass another class. A slow actor gets `hookTimeoutMs` to stop. If no other node hosts the type,
+   * this node keeps the states. While a member is silent, the entities keep running here for at most 30 s.
    */
   stop(type: string): Promise<void>;
 }

@@ -23,6 +23,11 @@ export interface EntityHooks<State = unknown> {
   /**
    * Called when the entity becomes active, after `onStart` and before any call.
    *
+   * If this hook or `onStart` throws, the waiting calls fail with that error, and a call tries again one second later.
+   * The calls fail with `ACTOR_STOPPED` if the hook calls `context.stop()`, and with `TIMED_OUT` after `hookTimeoutMs`.
+   * They fail with `UNDECODABLE` if a class of the state is missing in `settings.actors.types`. If the constructor
+   * throws, the next call tries again at once. The state is kept in all these cases.
+   *
    * @param state the value that `onPassivate` last returned for this key. It is undefined at the first activation, and
    * after a crash of the owner
    */
@@ -33,6 +38,9 @@ export interface EntityHooks<State = unknown> {
    *
    * The next instance gets the returned state in `onActivate`, even on another node. If the hook throws, the entity
    * keeps running, and the node calls the hook again later.
+   *
+   * So release resources in `onStop`, which runs once. An actor that stops itself, or whose node was downed, gets only
+   * one attempt. Without this hook, an idle entity takes no memory.
    */
   onPassivate?(): State | Promise<State>;
   /**
@@ -67,12 +75,18 @@ export interface EntitySpec<Class extends ActorClass>
   readonly actor: Class;
   /** Time without a call after which an entity is passivated, in milliseconds. Default 120,000. */
   readonly idleMs?: number | undefined;
-  /** Time after which the state of a passivated entity is deleted, in milliseconds. Default: it is kept. */
+  /**
+   * Time after which the state of a passivated entity is deleted, in milliseconds. Default: it is kept.
+   *
+   * A move does not restart this time. To delete stored values, use an alarm.
+   */
   readonly expireMs?: number | undefined;
   /**
    * The maximum number of entities that run on this node at the same time. At the limit, the node passivates an idle
    * entity for each entity that it starts. Default 100,000. Types with neither a store nor this option also share 1/8
    * of the heap limit, at about 1 kB for each entity.
+   *
+   * If all entities are busy, more of them run until some are idle.
    */
   readonly maxLive?: number | undefined;
   /**
@@ -80,7 +94,11 @@ export interface EntitySpec<Class extends ActorClass>
    * false.
    */
   readonly exposeValues?: boolean | undefined;
-  /** The weight of this node. A node with the capacity 2 gets twice as many keys as a node with 1. Default 1. */
+  /**
+   * The weight of this node. A node with the capacity 2 gets twice as many keys as a node with 1. Default 1.
+   *
+   * The range is 0.001 to 1,000.
+   */
   readonly capacity?: number | undefined;
   /**
    * How long this node waits as a spare if the other hosts have another `settings.node.version`, in milliseconds. The
@@ -99,6 +117,8 @@ export interface EntityRefs<Actor extends AnyActor> {
   /**
    * Returns a reference to the entity for a key. The entity starts with its first call, on the node that owns the key,
    * and the reference follows it when it moves.
+   *
+   * You can send the reference to nodes that host the type or have a proxy for it.
    *
    * @param key any string of 1 to 1,024 bytes in UTF-8
    * @throws ActorError `INVALID_OPTION`

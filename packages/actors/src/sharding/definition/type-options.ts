@@ -13,6 +13,13 @@ export interface OwnershipLimits {
    * Time limit for `onStart` with `onActivate`, and for `onPassivate` with `onStop`. An `onPassivate` that throws is
    * tried again for this long, and a move or another call waits this long for a call whose caller has given up.
    * Default 60,000.
+   *
+   * After this time, the node gives the actor up, and logs an error that names the method or hook. The state is lost
+   * unless `onPassivate` has returned. `onStop` is called without waiting for a call or `onActivate`, so that it can
+   * end them. The same limits apply when an idle entity is passivated.
+   *
+   * A leaving node has its own limits. It waits 6 s for a hook, and 6 s or as long as `graceMs` allows for a call. It
+   * repeats an `onPassivate` that throws for 4 s.
    */
   readonly hookTimeoutMs?: number | undefined;
   /** How long a move waits for open streams, unless the node leaves. Default 60,000. */

@@ -47,6 +47,10 @@ interface Attempt {
  *    each other, only one inherits the lock. The other one finds a living holder, or none, and waits for all grants.
  *
  * A free lock shows nothing. A silent member can run a shard without its lock, while no actor of the shard is in use.
+ *
+ * So a shard still waits if the failed node had not locked it, or if the silent member is its next owner or has just
+ * claimed it. Types without a store and scheduled jobs wait too. All shards wait if the cluster record does not decide
+ * which side stays.
  */
 export class LockInheritance {
   readonly #shard: InheritingShard;

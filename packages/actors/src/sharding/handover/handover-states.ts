@@ -62,6 +62,9 @@ interface Offer {
  *
  * Only one node holds a state at any time. The state moves when the receiver has all parts and the holder agrees to
  * give it up. Until then the holder keeps it, even if the receiver fails. A leaving node offers its states to others.
+ *
+ * Without a next owner, any other member keeps the states until a node hosts the type. A scheduled job counts as a
+ * singleton, also in `lostStates`. Its state is the time of its last run.
  */
 export class HandoverStates {
   readonly #context: HandoverStatesContext;

@@ -24,7 +24,13 @@ interface MovingGroup<Shard> {
   reviewSlots(shards: readonly Shard[]): void;
 }
 
-/** Lets the shards of a type run on this node for as long as their next owners could not start them. */
+/**
+ * Lets the shards of a type run on this node for as long as their next owners could not start them.
+ *
+ * This applies with a backend, the default downing strategy, or a strategy that keeps one side. A call that has gone to
+ * a new host meanwhile waits for about a second, and returns to the owner. An instance that was already stopping when a
+ * member fell silent starts only when that member responds or is down.
+ */
 export class DelayedMoves<Shard extends DelayedShard> {
   readonly #group: MovingGroup<Shard>;
   readonly #preVote: PreVote;

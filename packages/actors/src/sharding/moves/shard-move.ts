@@ -36,6 +36,10 @@ export interface MovingShard {
  * *keeps* the shard: the others handle calls again, and the next attempt follows when that actor has stopped. It also
  * keeps a shard in which a task runs, one that has open streams or loads, up to a limit, one with a state that cannot be
  * sent, and one whose actors can only be read here, because the store is unavailable.
+ *
+ * If the hooks of the whole shard are slow, each further attempt waits twice as long for them. A task does not keep its
+ * shard on a node that is downed, cut off or resting because of a fault, or that ceases to host the type. The task's
+ * signal then aborts at once.
  */
 export class ShardMove {
   /** Set while the move does not begin, because the next owner may not get its grants. See `DelayedMoves`. */

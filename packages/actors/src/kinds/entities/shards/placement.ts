@@ -22,6 +22,20 @@ export interface EntityNode {
 /**
  * Assigns shards to nodes. Every node computes it for itself, and all must come to the same result. So use the same
  * placement on all nodes, and no clock, random numbers or stored state.
+ *
+ * If `choose` throws, the node logs the error, and `rendezvous()` decides. A node whose placement has another name than
+ * that of the oldest host owns nothing. It logs an error, and its calls wait.
+ *
+ * This placement prefers one zone:
+ *
+ *     const evenly = rendezvous();
+ *     const inFrankfurt: Placement = {
+ *       name: "frankfurt-first",
+ *       choose(shard, nodes) {
+ *         const preferred = nodes.filter(({ zone }) => zone === "frankfurt");
+ *         return evenly.choose(shard, preferred.length > 0 ? preferred : nodes);
+ *       },
+ *     };
  */
 export interface Placement {
   /** For `explain()`, and to notice nodes with another placement: letters, digits and `_ -`. */
