@@ -11,7 +11,12 @@ export const OUTCOMES = ["succeeded", "failed", "lost"] as const;
 /** `failed`: the function threw. `lost`: its node crashed, or left before the function had ended. */
 export type RunOutcome = (typeof OUTCOMES)[number];
 
-/** How the last run ended. */
+/**
+ * How the last run ended.
+ *
+ * Every node that has the job knows the result, so it stays when the job moves. A run that a leave interrupts and the
+ * next node repeats is no failure.
+ */
 export interface RunResult {
   /** Number of results so far, which orders them. */
   readonly number: number;

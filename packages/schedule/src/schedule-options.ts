@@ -6,7 +6,15 @@ import type { Store } from "@rollcall/core/store";
 
 /** The options of a schedule, which must be the same on all nodes. Durations are milliseconds. */
 export interface ScheduleOptions {
-  /** The time zone of the expression, such as `Europe/Berlin`. Default `UTC`. */
+  /**
+   * The time zone of the expression, such as `Europe/Berlin`. Default `UTC`.
+   *
+   * Ambiguous names such as `BST` or `EST` are refused.
+   *
+   * An expression with fixed hours, such as `30 2 * * *`, also runs once on a day on which the clocks change. If its
+   * hour is left out, it runs right after the gap. If its hour occurs twice, it runs the first time. An expression with
+   * `*` or steps in its hours or minutes follows real time.
+   */
   readonly timezone?: string | undefined;
   /**
    * What happens to missed occurrences. An occurrence is missed if no node could run it within `lateMs`. With `skip`,
@@ -14,20 +22,33 @@ export interface ScheduleOptions {
    * Default `skip`.
    */
   readonly missed?: "skip" | "run-once" | undefined;
-  /** How late a run may begin before its occurrence counts as missed. At least 1,000. Default 60,000. */
+  /**
+   * How late a run may begin before its occurrence counts as missed. At least 1,000. Default 60,000.
+   *
+   * Late occurrences run one after the other, unless the job is too slow to catch up.
+   */
   readonly lateMs?: number | undefined;
   /**
    * Whether a run may start while an earlier run is in progress. If not, the new occurrence is skipped. Default
    * `false`.
+   *
+   * The node logs a warning when it skips an occurrence. Up to 100 runs can overlap, or 20 with `at-least-once`.
    */
   readonly overlap?: boolean | undefined;
   /**
    * What happens if a node crashes or is downed during a run. The other nodes cannot know how much of the run was done.
    * With `at-most-once`, the run is not repeated. With `at-least-once`, the next node repeats the run. Default
    * `at-most-once`.
+   *
+   * A run that throws has ended, and is not repeated unless its signal had aborted. From the second crash in a row, the
+   * job waits ever longer before its next run.
    */
   readonly guarantee?: "at-most-once" | "at-least-once" | undefined;
-  /** A leaving node aborts the signal of a run, and then waits this long for the run to end. Default 5,000. */
+  /**
+   * A leaving node aborts the signal of a run, and then waits this long for the run to end. Default 5,000.
+   *
+   * Then the node leaves anyway, and `guarantee` decides whether the run is repeated.
+   */
   readonly stopWithinMs?: number | undefined;
   /**
    * If a run takes longer than this, `explain()` and the metrics report it as overdue. The run is not aborted. Default:
@@ -38,12 +59,23 @@ export interface ScheduleOptions {
   /**
    * The time of the last run, if your program stores that time itself. After a restart of the whole cluster, the
    * occurrences since that time count as missed. Default: none, and the schedule begins when the cluster starts.
+   *
+   * A state in `store` takes precedence.
    */
   readonly lastRun?: Date | undefined;
   /**
    * Set `true` to use the backend's store, or pass a store that your program disposes itself. The node records each
    * occurrence in the store before it runs the job. So no occurrence runs twice during a partition, and the time of the
    * last run survives a restart of all nodes. While the store is unavailable, the job does not run.
+   *
+   * Each run costs four requests. You can add a store to a job that is in use: the first node that has the store saves
+   * what the cluster knows. Dispose of your own store after the node has left.
+   *
+   * - If only the job's node has lost the store, the signal aborts, and the job moves to a node that reaches the store.
+   *   It moves back between two runs.
+   * - If the job changes sides in a partition, a run that needs more than 5 s can overlap the next run. `at-least-once`
+   *   also repeats a run that is still in progress on the other side.
+   * - An unreadable stored state stops the job, and is never overwritten. Correct the state, or set it to null.
    */
   readonly store?: Store | true | undefined;
 }

@@ -31,6 +31,9 @@ export interface RunningSchedule extends Schedule {
    * Removes the job from this node. The other nodes that have scheduled the job keep running it. If a run is in
    * progress on this node, the run ends as it would if the node left. The promise resolves when the name can be
    * scheduled again. You can call this method more than once.
+   *
+   * To change a job, await `stop()` on every node, and call `schedule` again. A run that stops its own job must not
+   * await the promise, because the promise waits for the run.
    */
   stop(): Promise<void>;
 }
@@ -42,7 +45,18 @@ const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule | undefined>>()
  * Runs a function at the times of a cron expression, once in the whole cluster. Call `schedule` on every node that may
  * run the function. One of these nodes runs it, and another node takes over when that node leaves or crashes.
  *
- * @param name the name of the job, which must be the same on all nodes: letters, digits and `_ - .`
+ * The job runs on the node that has been up for the longest time, among those of the newest version. Without a store,
+ * that node waits before each run until all other members have confirmed it. So a node that was paused, cut off or
+ * downed begins no run.
+ *
+ * Expressions can use the extensions of Croner: `L` for the last day of a month, `FRI#2` for its second Friday, and
+ * `@daily`. The six fields of AWS, which end with the year, are refused. If a deployment changes the expression or the
+ * time zone, the new times apply from the moment in which a new node takes the job, and nothing counts as missed.
+ *
+ * If the clock is set back, occurrences do not run again, unless the last run is more than an hour ahead. Then the node
+ * logs a warning and runs them again, also with a store. Otherwise one wrong clock could stop the job for a year.
+ *
+ * @param name the name of the job, which must be the same on all nodes: 1 to 100 letters, digits and `_ - .`
  * @param expression five fields from the minute to the day of the week, or six fields with the second first
  * @param job the function. If it throws, the node logs and reports the error, and the next run takes place as usual
  * @throws ActorError `INVALID_OPTION`, `NAME_TAKEN` if this node has a schedule of that name, or `SHUT_DOWN`

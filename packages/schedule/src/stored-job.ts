@@ -38,6 +38,9 @@ export interface StoredJobContext extends Pick<JobRunnerContext, "clock" | "hist
  * Keeps the record of a job and its runner in step. Each step claims the record, merges and commits, so that it
  * takes effect only if no other instance has read the record meanwhile. Only the node that holds the job's lock in the
  * store takes over runs, or begins one.
+ *
+ * If the response to a claim is lost, the node reads the record again, and runs the occurrence if the claim is its own.
+ * A node that takes the job reports a stored run without an end as lost, and `guarantee` decides whether it runs again.
  */
 export class StoredJob implements RunReservations {
   /** Why the last step has failed. */
