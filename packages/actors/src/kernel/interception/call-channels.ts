@@ -9,7 +9,12 @@ export interface ActorCall {
   readonly node: string;
   /** The other node. The same as `node` if the actor runs on the node of the caller. */
   readonly peer: string;
-  /** Name of the actor. */
+  /**
+   * Name of the actor.
+   *
+   * Interceptors run once for a call to a pool, before the pool chooses an actor. Until that choice, this field names
+   * the pool, such as `$pool.pricers`, and `peer` is the caller's own node.
+   */
   readonly actor: string;
   /**
    * Name of the actor's class. On the caller's node it is undefined if the reference was received from another node.

@@ -53,7 +53,14 @@ export class PooledActor extends Candidate {
   }
 }
 
-/** The actors that are registered under one key, and which of them this node can call. */
+/**
+ * The actors that are registered under one key, and which of them this node can call.
+ *
+ * A call goes to the next actor in turn that has no call of this node in flight, or else no more than the average. One
+ * choice looks at up to 32 actors. Actors of a leaving node are chosen only if no other actor is available, and with
+ * `gracefulShutdown` a node counts as leaving from its signal on. Any error counts towards ejection.
+ * `explain().actors.extensions.pools` says why an actor is left out.
+ */
 export class PoolActors {
   readonly #runtime: ActorServices;
   readonly #lookup: () => readonly AnyActorRef[];

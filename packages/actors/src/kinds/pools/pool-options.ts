@@ -1,11 +1,23 @@
 import { checkOptionNames, checkValues, describeValue, type OptionRules, optionRule } from "@rollcall/core";
 import { ActorError, type AnyActor, type MethodsOf } from "../../kernel/index.js";
 
-/** Options for `system.pool`. */
+/**
+ * Options for `system.pool`.
+ *
+ * `withOptions`, streams and context work as with any reference. The timeout of a call covers all its attempts, and
+ * `isSafeToRepeat` is true only if no attempt can have been handled. A stream stays with the actor that opened it. You
+ * cannot store a pool, or pass it to `watchTermination`.
+ */
 export interface PoolOptions<Actor extends AnyActor = AnyActor> {
   /** Uses other zones only if the actors in `settings.node.zone` are missing, failing or overloaded. Default `false`. */
   readonly preferZone?: boolean | undefined;
-  /** Calls with the same value go to the same actor while it is available, whatever its load. */
+  /**
+   * Calls with the same value go to the same actor while it is available, whatever its load.
+   *
+   * All nodes choose the same actor, even if it is ejected, and a waiting call does not move to an idle actor. A new
+   * actor takes over a share of the values, and the values of a lost actor are spread over the others. With
+   * `preferZone`, each zone has its own actor for a value. References are cheap, so create one for each call.
+   */
   readonly affinity?: string | number | undefined;
   /**
    * The methods that may run more than once for one call, or `true` for all. If the node of the actor goes down or

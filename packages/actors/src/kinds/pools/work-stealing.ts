@@ -24,6 +24,9 @@ export class Recall extends ActorError {
 /**
  * Moves the calls of one pool from mailboxes to idle actors. This node does not see the calls of other nodes, so it
  * polls an actor first: otherwise a call could lose its place in one queue for the end of another.
+ *
+ * The oldest call moves first, also to another zone or a newly registered actor. A call moves only after its actor's
+ * node has confirmed that the call has not begun, so the method need not be idempotent.
  */
 export class WorkStealing implements MailboxListener {
   readonly #runtime: ActorServices;

@@ -39,7 +39,12 @@ export interface Receptionist {
    * `SHUT_DOWN`
    */
   register<Actor extends AnyActor>(key: ReceptionKey<Actor>, actor: ActorRef<Actor>): RegistrationHandle;
-  /** The registered actors that this node knows. The order is the same on all nodes. */
+  /**
+   * The registered actors that this node knows. The order is the same on all nodes.
+   *
+   * The list is frozen. A new registration reaches the other nodes in about the time of one message. The actors of an
+   * unreachable node stay listed until the node is down.
+   */
   lookup<Actor extends AnyActor>(key: ReceptionKey<Actor>): readonly ActorRef<Actor>[];
   /**
    * Yields all registered actors now, and again after each change. A slow reader gets the newest listing only. Ends
