@@ -8,15 +8,27 @@ export interface SubscribeOptions {
   /** The subscription ends when this signal aborts. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Maximum number of messages that wait for the subscriber. The waiting messages are also limited to 64 MB. Default
+   * Maximum number of messages that wait for the subscriber. The waiting messages are also limited to 64 MiB. Default
    * 100,000.
    */
   readonly capacity?: number | undefined;
-  /** What happens when the queue is full. The subscriber is told of the gap in any case. Default `"drop-oldest"`. */
+  /**
+   * What happens when the queue is full. The subscriber is told of the gap in any case. Default `"drop-oldest"`.
+   *
+   * `"end"` ends the loop after the gap.
+   */
   readonly overflow?: Overflow | undefined;
 }
 
-/** The events of one topic. Read a subscription in a single loop. Leaving the loop ends the subscription. */
+/**
+ * The events of one topic. Read a subscription in a single loop. Leaving the loop ends the subscription.
+ *
+ * A gap has one of these forms:
+ *
+ * - `{ missed: 12, from }`: that node could not send 12 messages, or had published them before the two nodes met.
+ * - `{ missed: 0, from }`: that node has crashed, perhaps with messages that it had not sent.
+ * - `{ missed: 12 }`: this subscriber was too slow.
+ */
 export interface Subscription<T> extends AsyncIterable<TopicEvent<T>>, AsyncDisposable {
   /**
    * Resolves when this node is up and all reachable members know of the subscription. From then on, each message that

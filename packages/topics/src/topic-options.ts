@@ -5,9 +5,16 @@ export interface TopicOptions<T> {
   /**
    * A Standard Schema, such as those of zod, valibot and arktype. Checks values when they are published, and again when
    * they are received, because another node may run another version of the program. Default: no checks.
+   *
+   * A received value that does not match is reported as a gap.
    */
   readonly schema?: StandardSchema<T> | undefined;
-  /** Whether a new subscriber gets the last value first. Set it on all nodes. Default false. */
+  /**
+   * Whether a new subscriber gets the last value first. Set it on all nodes. Default false.
+   *
+   * Each node that has opened the name keeps the value until `release()`. If several nodes publish, the latest value
+   * wins, even if their clocks differ. Of two values within about one network delay, all nodes keep the same one.
+   */
   readonly keepLast?: boolean | undefined;
   /**
    * Says that a name such as `orders.*` is meant as it is written. Without this option, subscribing to such a name logs

@@ -27,6 +27,16 @@ export interface Topic<T> {
    * Sends a message to all subscribers, including the subscribers on this node. Await the result, so that you do not
    * publish faster than the reachable nodes can receive.
    *
+   * - Without `await`, up to 256 MiB wait for each node, and the rest becomes a gap. A loop without `await` also leaves
+   *   the subscribers of this node no time, so they keep only what fits into their queues.
+   * - The promise does not wait for an unreachable node. That node gets up to `settings.association.maxUnsentBytes`
+   *   when it is back, and a gap for the rest.
+   * - What a node publishes after `joined()` and before `shutdown()` is sent to all reachable members.
+   * - The first messages of a node wait up to 5 s until it is up, and up to 5 s more until it knows the subscriptions.
+   *   They fail with `CONGESTED` beyond 10,000 waiting messages before the node is up, and beyond a million afterwards.
+   * - A message can have `settings.actors.maxMessageBytes`, less the topic's name and 50 bytes. Calls overtake a large
+   *   message, and later messages of this node wait for it.
+   *
    * @returns the number of nodes to which the message was sent. With `confirmed`, the number of nodes that have
    * received the message
    * @throws ActorError `INVALID_OPTION`, `NOT_SENDABLE`, `TOO_LARGE` or `SHUT_DOWN`; `INVALID_ARGUMENTS` if the message
@@ -53,6 +63,9 @@ const PUBLISH_RULES = Object.freeze({ confirmed: optionRule.flag, signal: signal
 
 /**
  * Returns a topic of the cluster: `topic<Price>(system, "prices")`.
+ *
+ * The cost of a subscription does not depend on the number of other topics. Nodes without this package receive nothing
+ * and delay nothing.
  *
  * @param name any string of 1 to 200 characters. Use the same name on all nodes
  * @throws ActorError `INVALID_OPTION`
