@@ -97,6 +97,9 @@ export function stopActor(system: ActorSystem, actor: AnyActorRef): Promise<void
 /**
  * Yields the calls to actors that do not run on this node, and the responses that arrived too late. Each loop over the
  * result is a new subscription.
+ *
+ * `explain().actors.deadLetters` counts them. A message that cannot be decoded is logged and counted in
+ * `explain().actors.undecodable` instead. It affects neither the connection nor other calls.
  */
 export function deadLetters(system: ActorSystem): AsyncIterable<DeadLetter> {
   return actorsOf(system).deadLetters;

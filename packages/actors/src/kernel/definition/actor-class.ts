@@ -9,11 +9,23 @@ export type ArgumentsOf<Class> = Class extends new (...args: infer Args) => unkn
 
 /** Options for `spawn`. */
 export interface SpawnOptions {
-  /** Letters, digits and `_ - . : $`, but no `$` at the beginning. Default: the name of the class and a number. */
+  /**
+   * Letters, digits and `_ - . : $`, but no `$` at the beginning. Default: the name of the class and a number.
+   *
+   * A name has up to 256 characters, and has to be unique on its node.
+   */
   readonly name?: string | undefined;
-  /** Whether the actor handles a call while earlier ones await something. Default `false`. */
+  /**
+   * Whether the actor handles a call while earlier ones await something. Default `false`.
+   *
+   * A class can change this default with the field `static reentrant`.
+   */
   readonly reentrant?: boolean | undefined;
-  /** Maximum number of calls that wait for the actor. Default `settings.actors.mailboxSize`. */
+  /**
+   * Maximum number of calls that wait for the actor. Default `settings.actors.mailboxSize`.
+   *
+   * Running calls and cancelled calls do not count.
+   */
   readonly mailboxSize?: number | undefined;
 }
 

@@ -36,6 +36,9 @@ export abstract class DistributedActor<Methods extends string = never> {
    * The methods in `queries` are distributed, too. A query only reads, and runs at once on the confirmed state:
    *
    *     class Show extends DistributedActor.with("hold", { queries: ["status"] }) { … }
+   *
+   * A subclass keeps the constructor and the static fields of its base. If it has its own `static parameters`, it has
+   * to include those of its base: `{ ...Device.parameters, dim: […] }`.
    */
   static with<Names extends string, Base = unknown, Cast = unknown>(
     this: Base,
@@ -149,6 +152,9 @@ export interface ActorContext {
    * This signal aborts when the caller of the current method gives up: the caller's own signal has aborted, or the
    * caller's node is gone. In a generator, the signal also aborts when the reader leaves its loop or the actor stops.
    * Read this property before the method's first `await`.
+   *
+   * A timeout does not abort the signal. If an abort listener throws, the node logs the error, as it does for the
+   * signal of a task or a worker. An error in a listener of a signal from `AbortSignal.any` ends the process.
    */
   readonly signal: AbortSignal;
   /**
@@ -179,7 +185,12 @@ export interface ActorContext {
  * `@rollcall/testkit` and real elsewhere.
  */
 export interface TimedActorContext extends ActorContext {
-  /** The node's clock, for durations and timers. A timer runs outside the mailbox. Cancel your timers in `onStop`. */
+  /**
+   * The node's clock, for durations and timers. A timer runs outside the mailbox. Cancel your timers in `onStop`.
+   *
+   * If a callback throws or rejects, the node logs the error with the actor's key, and the actor continues. The
+   * callback's writes up to the error stay.
+   */
   readonly clock: Clock;
   /** Milliseconds since 1970, like `Date.now()`. */
   now(): number;
@@ -218,7 +229,11 @@ export interface ActorTermination {
   readonly reason: TerminationReason;
 }
 
-/** A watch. Ends when it fires, or with `unwatch()`, which can be called more than once. */
+/**
+ * A watch. Ends when it fires, or with `unwatch()`, which can be called more than once.
+ *
+ * A watch causes no traffic while nothing happens. A notification that a broken connection loses is sent again.
+ */
 export interface Watch extends Disposable {
   unwatch(): void;
 }

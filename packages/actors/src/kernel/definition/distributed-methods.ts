@@ -36,6 +36,13 @@ const MARK = Symbol.for("@rollcall/cluster.distributed");
  * Marks a method that other nodes can call. This is a standard decorator, not one of `experimentalDecorators`.
  * Without a compiler that supports it, use `DistributedActor.with`. A method whose name is not in the type parameter
  * of the class does not compile.
+ *
+ * The type parameter repeats the names, because a decorator cannot change types:
+ *
+ *     class Counter extends DistributedActor<"add"> { … }
+ *
+ * If the names and the methods do not match, `spawn` and `resolve` throw `INVALID_ACTOR`. TypeScript, esbuild and tsx
+ * support standard decorators. The type stripping of Node.js does not.
  */
 export function distributed(options: DistributedOptions = {}) {
   return <This extends AnyActor, Name extends MethodsOf<This>>(
