@@ -24,6 +24,16 @@ export interface OpenTelemetryOptions {
  * runs, so the spans of the program become its children. Calls of a trace that is not sampled have no spans.
  *
  *     settings.actors.interceptors = [openTelemetry()];
+ *
+ * The spans follow OpenTelemetry's conventions for RPC: `rpc.system.name` is `rollcall`, `rpc.method` is the class and
+ * the method, and `error.type` is the code of the error. The actor is in `rollcall.actor`, and its node in
+ * `server.address` and `server.port`. For a reference from another node, the client span names only the method.
+ *
+ * The client span includes the wait for a singleton. The server span does not include the time in the mailbox. A stream
+ * has a span such as `Orders/watch` for its opening, and a span `Orders/watch.read` for each request for values.
+ *
+ * The sampler decides where a trace begins, and its decision travels with the call. Errors of the SDK go to its `diag`
+ * logger, and affect no call.
  */
 export function openTelemetry({ tracerProvider }: OpenTelemetryOptions = {}): CallInterceptor {
   const tracer = (tracerProvider ?? trace).getTracer("@rollcall/opentelemetry");

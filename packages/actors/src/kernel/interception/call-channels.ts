@@ -1,7 +1,13 @@
 import { type TracingChannel, tracingChannel } from "node:diagnostics_channel";
 import type { CallContext } from "./call-context.js";
 
-/** A call to an actor, as the subscribers of the diagnostics channels see it. */
+/**
+ * A call to an actor, as the subscribers of the diagnostics channels see it.
+ *
+ * Each call publishes `start`, `end`, `asyncStart` and `asyncEnd`, in this order, also if the method returns no
+ * promise. If the call fails, `error` comes before `asyncStart`. All five events have the same object. Nothing is
+ * published while a channel has no subscribers.
+ */
 export interface ActorCall {
   /** Name of the system. */
   readonly system: string;

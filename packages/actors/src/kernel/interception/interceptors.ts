@@ -9,6 +9,11 @@ import { type CallContext, checkContext } from "./call-context.js";
  * Each function of an interceptor calls `next` once. The promise of `next` settles when the call has ended. If the
  * function throws before it calls `next`, the call is refused, and the caller gets that error. After `next`, the
  * function cannot affect the call: the node ignores its result, and logs any error that it throws.
+ *
+ * An error of `handle` arrives like an error of the method. If a function ends without calling `next`, the call fails
+ * with `INVALID_OPTION`. If it does not call `next` within the call's timeout, the call fails with `TIMED_OUT`. Both
+ * errors name the interceptor, and the call is not made later. In `handle`, the timeout is
+ * `settings.actors.callTimeoutMs` of the actor's node.
  */
 export interface CallInterceptor {
   /** Name for the log and for errors. Default: the position in the settings. */
@@ -38,6 +43,9 @@ export function contextOfSend(interceptors: readonly CallInterceptor[], maxBytes
  * Sends the string in an `AsyncLocalStorage` along with each call, such as a tenant, a user or the id of a request. The
  * method runs with its caller's string, and passes the string on with its own calls. A `storage.send` stores the
  * string until the send has ended.
+ *
+ * A call that has to wait keeps its context. Constructors, hooks, timers and watches run in no `AsyncLocalStorage`
+ * context, because an actor may outlive the request that has spawned it.
  *
  * @param name the name of the string in the context of a call. Use the same name on all nodes
  */

@@ -17,6 +17,8 @@ export interface AllocationSituation {
  * Chooses the node of a singleton. Every node calls the allocation after each change, and all nodes have to reach the
  * same choice. So use the same allocation on all nodes, and do not let it depend on a clock, random numbers or stored
  * state.
+ *
+ * If `choose` throws, the last choice stands.
  */
 export interface SingletonAllocation {
   /** For `explain()`. */

@@ -17,6 +17,10 @@ interface FailedStart {
 /**
  * Orders the hosts of a singleton in a queue. Hosts without a failed start come first, and a host that fails goes to the
  * end. So a healthy instance never stops for a host that has failed, and each host is tried if all of them fail.
+ *
+ * The current host tries again after each `restartDelayMs`, and keeps doing so if the allocation accepts no other host.
+ * A start also fails if it takes longer than `hookTimeoutMs`, stops the actor, or cannot decode the state. A start that
+ * fails because the store is unavailable does not count.
  */
 export class FailedStarts {
   readonly #runtime: ActorServices;

@@ -61,7 +61,11 @@ export interface SingletonSpec<Class extends ActorClass> extends SingletonOption
   readonly store?: StorageOptions["store"];
 }
 
-/** Actors with one instance in the cluster: `system.singleton`. */
+/**
+ * Actors with one instance in the cluster: `system.singleton`.
+ *
+ * When two clusters meet that each run an instance, the instance with the higher address stops.
+ */
 export interface Singletons {
   /**
    * Lets this node run the instance, as long as the node is up. Returns a reference to the instance, which may run on
