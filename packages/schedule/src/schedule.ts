@@ -32,6 +32,8 @@ export interface RunningSchedule extends Schedule {
    * progress on this node, the run ends as it would if the node left. The promise resolves when the name can be
    * scheduled again. You can call this method more than once.
    *
+   * The job stops here at once, even while a member is silent.
+   *
    * To change a job, await `stop()` on every node, and call `schedule` again. A run that stops its own job must not
    * await the promise, because the promise waits for the run.
    */

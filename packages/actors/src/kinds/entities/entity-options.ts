@@ -39,7 +39,7 @@ export interface EntityHooks<State = unknown> {
    * The next instance gets the returned state in `onActivate`, even on another node. If the hook throws, the entity
    * keeps running, and the node calls the hook again later.
    *
-   * So release resources in `onStop`, which runs once. An actor that stops itself, or whose node was downed, gets only
+   * Release resources in `onStop`, which runs once. An actor that stops itself, or whose node was downed, gets only
    * one attempt. Without this hook, an idle entity takes no memory.
    */
   onPassivate?(): State | Promise<State>;
