@@ -36,6 +36,9 @@ export abstract class DistributedActor<Methods extends string = never> {
    * The methods in `queries` are distributed, too. A query only reads, and runs at once on the confirmed state:
    *
    *     class Show extends DistributedActor.with("hold", { queries: ["status"] }) { … }
+   *
+   * A subclass keeps the constructor and the static fields of its base. If it has its own `static parameters`, it has
+   * to include those of its base: `{ ...Device.parameters, dim: […] }`.
    */
   static with<Names extends string, Base = unknown, Cast = unknown>(
     this: Base,
@@ -114,6 +117,18 @@ export type MethodsOf<Actor> = Actor extends {
  * A reference to an actor on any node. The reference has the actor's distributed methods. Each method returns a
  * promise, except that a generator returns an iterator of its values. You can send a reference in calls and messages.
  * `actorId` returns the id of the actor.
+ *
+ * While the actor's node is unreachable, calls wait. They fail with `CONGESTED` if too much waits to be sent, and with
+ * `NODE_DOWN` when the node is downed. Calls to a singleton or an entity that were never written to a connection wait
+ * for the next owner instead. If a connection breaks, the nodes resend what was lost, and each call is still handled
+ * once.
+ *
+ * A generator runs in the context of its call, and its stream counts as up to two calls in flight. It waits in `yield`
+ * while about 256 kB of values are unread. A `break` waits at most 100 ms for the generator's `finally`.
+ *
+ * When an actor stops, its streams end after the last call, and before `onPassivate` and `onStop`. The reader gets
+ * `ACTOR_STOPPED`, unless the generator throws an error of its own. If a generator ignores its signal, the node logs a
+ * warning after 2 s, and stops the actor anyway.
  */
 export type ActorRef<Actor extends AnyActor = AnyActor> = AnyActorRef & {
   readonly [Name in MethodsOf<Actor> & keyof Actor]: Remotely<Actor[Name]>;
@@ -137,6 +152,9 @@ export interface ActorContext {
    * This signal aborts when the caller of the current method gives up: the caller's own signal has aborted, or the
    * caller's node is gone. In a generator, the signal also aborts when the reader leaves its loop or the actor stops.
    * Read this property before the method's first `await`.
+   *
+   * A timeout does not abort the signal. If an abort listener throws, the node logs the error, as it does for the
+   * signal of a task or a worker. An error in a listener of a signal from `AbortSignal.any` ends the process.
    */
   readonly signal: AbortSignal;
   /**
@@ -167,7 +185,12 @@ export interface ActorContext {
  * `@rollcall/testkit` and real elsewhere.
  */
 export interface TimedActorContext extends ActorContext {
-  /** The node's clock, for durations and timers. A timer runs outside the mailbox. Cancel your timers in `onStop`. */
+  /**
+   * The node's clock, for durations and timers. A timer runs outside the mailbox. Cancel your timers in `onStop`.
+   *
+   * If a callback throws or rejects, the node logs the error with the actor's key, and the actor continues. The
+   * callback's writes up to the error stay.
+   */
   readonly clock: Clock;
   /** Milliseconds since 1970, like `Date.now()`. */
   now(): number;
@@ -206,7 +229,11 @@ export interface ActorTermination {
   readonly reason: TerminationReason;
 }
 
-/** A watch. Ends when it fires, or with `unwatch()`, which can be called more than once. */
+/**
+ * A watch. Ends when it fires, or with `unwatch()`, which can be called more than once.
+ *
+ * A watch causes no traffic while nothing happens. A notification that a broken connection loses is sent again.
+ */
 export interface Watch extends Disposable {
   unwatch(): void;
 }

@@ -1,7 +1,13 @@
 import { type TracingChannel, tracingChannel } from "node:diagnostics_channel";
 import type { CallContext } from "./call-context.js";
 
-/** A call to an actor, as the subscribers of the diagnostics channels see it. */
+/**
+ * A call to an actor, as the subscribers of the diagnostics channels see it.
+ *
+ * Each call publishes `start`, `end`, `asyncStart` and `asyncEnd`, in this order, also if the method returns no
+ * promise. If the call fails, `error` comes before `asyncStart`. All five events have the same object. Nothing is
+ * published while a channel has no subscribers.
+ */
 export interface ActorCall {
   /** Name of the system. */
   readonly system: string;
@@ -9,7 +15,12 @@ export interface ActorCall {
   readonly node: string;
   /** The other node. The same as `node` if the actor runs on the node of the caller. */
   readonly peer: string;
-  /** Name of the actor. */
+  /**
+   * Name of the actor.
+   *
+   * Interceptors run once for a call to a pool, before the pool chooses an actor. Until that choice, this field names
+   * the pool, such as `$pool.pricers`, and `peer` is the caller's own node.
+   */
   readonly actor: string;
   /**
    * Name of the actor's class. On the caller's node it is undefined if the reference was received from another node.
