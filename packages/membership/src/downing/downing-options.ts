@@ -7,6 +7,9 @@ export interface SideOptions {
    * How long a side has to be the losing one before its nodes down themselves, and how long the other side waits at
    * least, in milliseconds. A partition that heals within this time downs no member. Default 5,000. A lower value may
    * treat a short disturbance as a partition. A higher value keeps crashed members in the cluster for longer.
+   *
+   * Use 20,000 with `SWIM_PRESETS.wan`. A node that is cut off alone has no other node to confirm its suspicions, so
+   * with the defaults it goes down after about 12 s.
    */
   readonly stableMs?: number;
   /**

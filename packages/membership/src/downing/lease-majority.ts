@@ -47,6 +47,14 @@ const LEADER_MARGINS = 3;
  * nodes form no second cluster. A running cluster needs the registry only while members are missing, and for `holdMs`
  * after they were downed. If it does not answer then, all nodes go down.
  *
+ * The winning side downs members whose process has ended at once, and silent members 8.5 s after it has missed them. If
+ * only the oldest member cannot reach the registry, another member decides within 5 s.
+ *
+ * A side that loses the lease within `holdMs` goes down when the registry refuses to give it back, or after `withoutMs`
+ * without a response. If the oldest member leaves or crashes within `holdMs`, the next oldest has `withoutMs` to get
+ * the lease. A side that has downed a silent member is suspended while it lacks the lease. If the other side gets the
+ * lease, its jobs skip the times that may have run already.
+ *
  * @throws ClusterError `INVALID_SETTING`
  */
 export function leaseMajority(options: LeaseMajorityOptions = {}): DowningStrategy {
@@ -170,7 +178,11 @@ function decideWithout(
   return { down: [], reconsiderInMs: whole(leftMs), needsLease: true, because };
 }
 
-/** Whether a member of this side may have crashed with the lease, which is then free up to `withoutMs` later. */
+/**
+ * Whether a member of this side may have crashed with the lease, which is then free up to `withoutMs` later.
+ *
+ * That is possible for `holdMs + withoutMs` after a downing, so members tell new nodes of recent downings.
+ */
 function mayBeOrphaned({ lease, membership, unreachable }: DowningView, timing: Timing): boolean {
   const { holdMs, stableMs, withoutMs } = timing;
   // After an earlier downing, a member keeps it for `holdMs`, or until the downed one restarts.
@@ -217,7 +229,16 @@ function problemOf({ problem }: DowningLeaseView): string {
   return problem === undefined ? "" : ` (${problem})`;
 }
 
-/** The larger a side, the earlier it asks. Of equal ones, that with the oldest member is first. */
+/**
+ * The larger a side, the earlier it asks. Of equal ones, that with the oldest member is first.
+ *
+ * With the defaults, a side asks after these times:
+ *
+ * - A majority: 1 s, or 1.2 s without the oldest member.
+ * - Half of the members: 1 s, or 2.5 s without the oldest member.
+ * - A minority: 3 s, and up to 1 s more if it is small.
+ * - One of two members: 0.85 s for the older member. The younger waits 1.5 s, or 1.05 s if its connections are refused.
+ */
 function waitOf({ here, oldestIsHere, there }: Tally, { marginMs, stableMs }: Timing, haveEnded: boolean): number {
   const restMs = here + there > 2 ? stableMs : 0;
   const byAgeMs = oldestIsHere ? 0 : BY_AGE_MS;

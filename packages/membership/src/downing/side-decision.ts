@@ -52,6 +52,10 @@ export function restOf({ unreachable }: DowningView, stableForMs: number): numbe
  * The two sides wait differently. A loss is certain once it has lasted, because more unreachable members only make it
  * worse. A win is not: a side that is being cut off looks like the larger one until most of the others are detected
  * as unreachable. So the winning side waits until there are no more changes, and for longer, in order to act last.
+ *
+ * If only joining members are unreachable, they are downed after the surviving side's delay. Joining members delay
+ * nothing, and down no other member while they reach a member that is up. The leader waits a second for the agreement
+ * of a new node, and an instance starts without the confirmation of a joining member that does not respond.
  */
 export function decideBySides(view: DowningView, rule: SideRule, timing: Required<SideOptions>): DowningDecision {
   if (!isLiving(view.self)) return DOWN_ALREADY;
@@ -63,7 +67,12 @@ export function decideBySides(view: DowningView, rule: SideRule, timing: Require
     : decideAsLoser(view, rule, timing.stableMs, past, now);
 }
 
-/** Whether a side survives, whether or not the doubtful members count. */
+/**
+ * Whether a side survives, whether or not the doubtful members count.
+ *
+ * The leader may have made nodes up just before the partition, and one side may not know. In rare cases, this caution
+ * ends both sides.
+ */
 function survives(rule: SideRule, tally: Tally): boolean {
   const { there, doubtful } = tally;
   const goesOn = (atMost: number) => atMost === 0 || rule.survives({ ...tally, there: atMost });

@@ -17,6 +17,9 @@ export interface TimeoutDowningOptions {
  * The leader downs members that stay unreachable for `afterMs`. This is the fastest strategy after a crash, but it is
  * unsafe in a partition: each side has a leader that downs the other side, which leaves two clusters.
  *
+ * A node that does not reach the leader can consider itself the leader. Both then act at once: both can go down, and a
+ * single isolated node can down all others.
+ *
  * @throws ClusterError `INVALID_SETTING`
  */
 export function timeoutDowning(options: TimeoutDowningOptions = {}): DowningStrategy {
@@ -29,6 +32,9 @@ export function timeoutDowning(options: TimeoutDowningOptions = {}): DowningStra
  * time of the failure detector comes on top, and is the margin in which the member can respond again.
  *
  * The two strategies have one name, because nodes can mix them safely: the time of the leader applies.
+ *
+ * A member is not stalled if its address refuses connections, or if its connection has closed and its address accepts
+ * no new one.
  */
 export function defaultDowning(): DowningStrategy {
   return byTimeout(DOWNING_DEFAULTS.timeoutDowning.afterMs, STALL_MS);

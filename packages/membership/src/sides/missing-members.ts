@@ -121,7 +121,11 @@ export class MissingMembers {
     return this.#absences.has(nodeId) || this.#returned(now).has(nodeId);
   }
 
-  /** Whether half of this side has just been missing, too. Then the fault is likely to be at this node. */
+  /**
+   * Whether half of this side has just been missing, too. Then the fault is likely to be at this node.
+   *
+   * The node then downs a silent member only when that has not happened for 10 s, or after 30 s.
+   */
   isFlickering(now: number): boolean {
     const { size } = this.#returned(now);
     return size > 0 && 2 * size >= this.count().here;

@@ -24,6 +24,13 @@ export interface RivalsContext {
 /**
  * Decides whose verdicts count when a partition heals after one side, or each, has downed members of the other.
  * If both sides went on, the larger one stays with all its members, or of equal ones that with the lowest address.
+ *
+ * - The first handshake between two clusters tells both nodes the size of the other cluster. Only members that are up
+ *   count. The node of the smaller cluster tells its members, and all of them shut down.
+ * - A new node inherits the latest 1,024 tombstones of the cluster that it joins first, so it does not connect the two.
+ * - If the network heals while the sides are downing each other, the larger side ignores the verdicts of members that
+ *   it has missed in the last 10 s, and downs those that have downed one of its own. For that, a smaller side downs
+ *   silent members only 4 s + `afterMs` after it has missed them.
  */
 export class Rivals {
   /** @internal Whether this node has lost its last peer while its own machine had no network. It then yields to any other side. */

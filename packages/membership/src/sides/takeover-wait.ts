@@ -42,6 +42,10 @@ interface Awaited {
  *
  * Each member counts from its own last contact, and a shard needs the grants of all. So a node that has just been in
  * touch with any member of this side has its full time, whichever node downed it.
+ *
+ * With the preset `lan`, that time is 8.5 s. With a lease, it is 20.5 s unless this side is the larger one, or one of
+ * two nodes. A side does not count its members that became up within 5 s before the partition was noticed, or later.
+ * The wait also applies to `cluster.down`, and `explain().downing.takeoverWaitsFor` shows it.
  */
 export class TakeoverWait {
   readonly #context: TakeoverWaitContext;
