@@ -24,6 +24,11 @@ export interface Verdict {
 /**
  * Chooses on the leader which end of a broken link goes down, one member at a time. The member with the most broken
  * links goes first, so one faulty machine does not take its peers with it.
+ *
+ * Members pass a report on to the leader along any path that works. A link is due after three times `suspicionMaxMs`,
+ * and at least 15 s. So a link that works again within 10 s costs no member. Without calls, two members probe each
+ * other about once in as many seconds as the cluster has members. With a backend, a node that restarts while its link
+ * is still broken does not become up.
  */
 export class LinkArbiter {
   readonly #table: MembershipTable;

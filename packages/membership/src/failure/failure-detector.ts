@@ -50,7 +50,17 @@ export interface FailureDetectorContext extends StartDelayContext {
   readonly onVouched?: (nodeIds: readonly string[]) => void;
 }
 
-/** Runs the `Swim` state machine with a clock. The state machine is created when it is first needed. */
+/**
+ * Runs the `Swim` state machine with a clock. The state machine is created when it is first needed.
+ *
+ * - Any data from a member shows that it is alive. Probes are sent before other waiting data, so a large transfer does
+ *   not delay them.
+ * - Firewalls and NAT gateways forget idle connections, and then drop their packets. TCP keep-alive begins after 20 s,
+ *   which prevents most of this. If nothing arrives within a second after a call, the node probes the member. Without a
+ *   response, it opens another connection and sends again what was lost.
+ * - Nodes keep dialling an unreachable member, with pauses of up to 3 s, even if a connection seems to exist. So
+ *   members are reachable within 5 s after a network failure ends. TCP alone would need up to two minutes.
+ */
 export class FailureDetector {
   readonly #context: FailureDetectorContext;
   #made: Swim | undefined;

@@ -18,7 +18,18 @@ const WARNING = { blocks: 3, withinMs: 60_000, everyMs: 600_000 };
 /** `blocked`: a block has just ended. `starved`: blocks have followed each other for seconds, with hardly a gap. */
 export type LoopState = "free" | "blocked" | "starved";
 
-/** Tells from the late timers of a node that its event loop is blocked again and again. It has no timer at rest. */
+/**
+ * Tells from the late timers of a node that its event loop is blocked again and again. It has no timer at rest.
+ *
+ * A node needs time between two blocks for its own work and a few round trips: 30 ms in a cluster of two, and more with
+ * more members or on a loaded machine. With less, and with a strategy that keeps one side:
+ *
+ * - Blocks of up to a second: stored actors continue or move to other hosts, and some writes time out.
+ * - Blocks of up to 4 s: stored actors move after four to six blocks. Other actors may restart once, and then continue.
+ * - Longer blocks: singletons and entities are suspended, and their calls fail.
+ *
+ * A scheduled job may itself be the batch. So during its run, it moves only if the node cannot renew its tenure.
+ */
 export class LoopWatch {
   readonly #listeners: ((blockedMs: number) => void)[] = [];
   readonly #clock: Clock;

@@ -1,6 +1,12 @@
 import type { SwimOptions } from "./options.js";
 
-/** For one data centre, or any network with round trips of a few milliseconds. The default. */
+/**
+ * For one data centre, or any network with round trips of a few milliseconds. The default.
+ *
+ * A cluster with the default settings downs no member if all connections break repeatedly, 5 % of the packets are lost,
+ * or an address refuses connections for half a second. A node that loses half of its packets suspends what it owns, and
+ * can count as one end of a broken link.
+ */
 const lan: SwimOptions = Object.freeze({
   probeIntervalMs: 500,
   probesAtOnce: 2,

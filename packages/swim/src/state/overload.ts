@@ -12,6 +12,9 @@ const SLOWDOWN = 5;
 /**
  * The factor for the pauses between repetitions, and for the waits before a verdict. Stalls slow protocol time down, too,
  * and the factor adds only the rest. Otherwise a cluster that is nearly always stalled would take minutes to find a failure.
+ *
+ * In a cluster of more than 16 members, a node is overloaded if its timers were 100 ms late twice within 5 s. It then
+ * waits up to five times as long.
  */
 export function slowdown({ isOverloaded, time }: Context): number {
   return isOverloaded?.() ? Math.max(1, SLOWDOWN * time.pace) : 1;
