@@ -15,11 +15,18 @@ export interface Lease extends Partial<AsyncDisposable> {
    *
    * Rejects with a `DiscoveryError`, or with the signal's reason if that aborts. The key is then released, even if the
    * registry still carries out the request.
+   *
+   * It waits up to 200 ms until the clock has passed the token, so a key changes its owner about ten times a second at
+   * most. `inMemoryLease` does not wait, and with a given `clock` its tokens count from 1.
    */
   acquire(key: string, request: AcquireRequest): Promise<HeldLease | undefined>;
   /** With it, the cluster of a backend keeps its record here, and no decision depends on the holder of a lease. */
   readonly values?: VersionedValues | undefined;
-  /** Checks that the registry answers and that the rights suffice. Does not disturb any holder. */
+  /**
+   * Checks that the registry answers and that the rights suffice. Does not disturb any holder.
+   *
+   * A node calls it at its start and every minute, or every 5 s while it fails.
+   */
   check?(request?: { readonly signal?: AbortSignal }): Promise<void>;
   /** Releases all keys that this object holds, after their `lost` has aborted. Idempotent. */
   [Symbol.asyncDispose]?(): Promise<void>;
