@@ -63,7 +63,17 @@ export interface FormationContext {
   readonly send: (to: readonly UniqueNode[], message: ClusterMessage) => void;
 }
 
-/** Allows the first members to become up once there are enough, the membership is stable and they have voted for it. */
+/**
+ * Allows the first members to become up once there are enough, the membership is stable and they have voted for it.
+ *
+ * A minimum of more than half guarantees one cluster: the first leader needs the votes of all reachable members, and
+ * two majorities always share a member. A node that restarts meanwhile counts as another node, because it has forgotten
+ * its vote. If the first leader is cut off before the others hear of the cluster, they continue that cluster with its
+ * numbering, and the downing strategy decides between the sides.
+ *
+ * `stableMs` guarantees nothing. It makes nodes that start within that time become up together, in the order of their
+ * addresses.
+ */
 export class FormationGuard {
   readonly #context: FormationContext;
   readonly #table: MembershipTable;
@@ -125,6 +135,11 @@ export class FormationGuard {
    * Asks for the lease when nothing else is missing, and keeps it until this node is down. Then no second
    * cluster forms beside the first. After the loss of its owner, the leader takes it over: nodes that wait to join
    * compete with it, so they give the lease back once before they use it.
+   *
+   * The leader asks ten times in `ttlMs`, and a node that had to wait leaves the lease free for two fifths of `ttlMs`.
+   * So a node that reaches no member wins only if the leader has lacked the registry for `ttlMs`, or if the node starts
+   * within a few seconds of when the lease became free. Without a backend, a running cluster takes new nodes while the
+   * registry is down.
    */
   keepLease(isLeader: boolean, hold: FormationHold | undefined, now: number): void {
     const { formationLease: lease, self, survivorsLease } = this.#context;
