@@ -9,6 +9,17 @@
  * `locked`, the ids that something else keeps locked; or `isRejected: true`, and the request is repeated in parts.
  * If it has certainly changed nothing because the database takes no writes, as with a full disk, its error has
  * `isReadOnly: true`. Running keys then stay readable.
+ *
+ * A `read` with `acceptsReplica` should work while the database is read-only.
+ *
+ * A node has several claims and commits in flight, and beside them listings and the renewals of its tenure. All claims
+ * of a node share one record. A store has to take these sizes:
+ *
+ * - A request or a page: 1,000 entries. A request has up to about 8 MB, or one larger state.
+ * - A state: 1 MiB by default. `maxStorageBytes` allows 64 MiB.
+ * - A key: 1,024 bytes, or up to 4,100 if it consists of escaped characters such as U+0000.
+ * - The alarms of a record: 1,000, with names of 256 characters.
+ * - A time or a version: a safe integer, so use 64 bits.
  */
 export interface Store extends Partial<AsyncDisposable> {
   /** Mechanism and place, such as `postgres(orders)`. Appears in logs and in `cluster.explain()`. */
@@ -66,7 +77,18 @@ export interface LoadRequest extends StoreRequest {
   readonly acceptsReplica?: boolean | undefined;
 }
 
-/** A store may ignore both members. They save the writes that a load does not need. */
+/**
+ * A store may ignore both members. They save the writes that a load does not need.
+ *
+ * - If `isPeeked(id, request)`, leave the record unchanged, and return `peekedRecord(state)`. Otherwise all loads of a
+ *   node update one row.
+ * - If a record is missing and `guardOf(id)` names another record, create nothing. Return `missingRecord(version,
+ *   guard, guardVersion)`, with the version that a new record would get.
+ *
+ * The first write of such a record has a `guard`. Create the record only if it is still missing and the guard has that
+ * version, and keep the guard locked until the commit. If your store sends a commit twice, and `isCreation` holds for
+ * one of its writes, throw: the node has to know that the first attempt may still arrive.
+ */
 export interface ClaimRequest extends LoadRequest {
   /** Of this one of the ids, only the state is needed. A store that leaves the record unchanged returns the version 0. */
   readonly peeked?: RecordId | undefined;
@@ -118,7 +140,12 @@ export interface RecordWrite extends RecordId {
   readonly alarms: readonly { readonly name: string; readonly at: number | null }[];
   /** Stored with each alarm, for {@link DueQuery.shards}. From 0 to 1,023, and always the same for one id. */
   readonly shard: number;
-  /** The record has neither a state nor alarms, and its owner stops or has a `guard`. The store may remove it. */
+  /**
+   * The record has neither a state nor alarms, and its owner stops or has a `guard`. The store may remove it.
+   *
+   * A new record of that id then has to start above the last version. A version from the clock has to be read after the
+   * record is locked.
+   */
   readonly isLast?: boolean | undefined;
   /**
    * From {@link StoredRecord.guard}. The write creates its record with `version` + 1. It is `fenced` unless the record is
