@@ -7,6 +7,10 @@ interface StorageControl {
    * starts the actor if necessary. The new alarm replaces an alarm of the same name. The alarm is deleted when
    * `onAlarm` returns, unless `onAlarm` has set it again.
    *
+   * A name must not contain U+0000. A time that looks like seconds or like a duration is refused. If `onStart` or
+   * `onActivate` sets a new time for an alarm that is already due, the alarm still fires, and the new time applies
+   * afterwards. The option `expireMs` does not delete alarms.
+   *
    * @param name 1 to 256 characters
    * @param at milliseconds since 1970, such as `this.context.now() + 60_000`, or a date
    * @throws ActorError `INVALID_ACTOR` without the method `onAlarm`; `INVALID_OPTION`; `TOO_LARGE` above 1,000 alarms
@@ -20,12 +24,24 @@ interface StorageControl {
    * @returns whether the alarm was set
    */
   deleteAlarm(name: string): boolean;
-  /** Deletes all values, lists and alarms. Sends are still delivered, and idempotency keys are still remembered. */
+  /**
+   * Deletes all values, lists and alarms. Sends are still delivered, and idempotency keys are still remembered.
+   *
+   * This counts as a write, even if there is nothing to delete. The record is removed when the actor stops and has no
+   * sends or receipts left.
+   */
   clear(): void;
   /**
    * Commits the writes so far, and resolves when they are durable. Even if there are no writes, the store confirms that
    * no other instance has loaded the record. Await `flush()` before you cause an effect outside the cluster. The
    * promise rejects with `NOT_CONFIRMED` if the commit fails.
+   *
+   * Reading a stream commits nothing, unless the actor is reentrant. While a method has uncommitted writes, the values
+   * of the actor's streams wait. If the method throws, a stream with a waiting value fails with `NOT_CONFIRMED`, and
+   * its reader opens it again. To stream the progress of a long method, await `flush()` after its writes.
+   *
+   * In a reentrant actor, another call or a stream that writes or sends commits the writes of a waiting method, because
+   * it may have seen them.
    */
   flush(): Promise<void>;
 }
@@ -37,12 +53,25 @@ interface StorageControl {
  * The actor's responses, stream values, calls and topic messages wait until the actor's earlier writes are durable.
  * They never reflect an outdated state. If a method throws, the writes that the method has not yet committed are
  * undone.
+ *
+ * - The actor handles its next call while a commit is in flight. If the commit fails, `onPassivate` does not run.
+ * - A registration with the receptionist does not wait for a commit.
+ * - If the commit of `onStop` fails, no caller gets an error. Only the log and `lostStates` report the failure.
+ * - The rules for commits also apply to a timer that was set with `this.context.clock`, or in a method or a hook. If
+ *   the timer fires after its actor has stopped, it reads the old values. The node drops its calls and messages, and
+ *   logs a warning.
  */
 export interface ActorStorage extends StorageControl {
-  /** Returns a copy of a value. Changing the copy stores nothing. */
+  /**
+   * Returns a copy of a value. Changing the copy stores nothing.
+   *
+   * It throws if the stored value is damaged, or has an unknown type.
+   */
   get<Value = unknown>(name: string): Value | undefined;
   /**
    * Stores a copy of a value. You can store any value that a call can carry. Setting `undefined` deletes the value.
+   *
+   * Setting the same value again counts as a write.
    *
    * @throws ActorError `NOT_SENDABLE`; `TOO_LARGE` above `maxStorageBytes`; `INVALID_OPTION` without a `store`
    */
@@ -90,13 +119,20 @@ export interface AlarmAttempt {
 export interface StorageOptions {
   /** The store that keeps the state. Without a store, an actor can have alarms but no values. */
   readonly store?: Store | undefined;
-  /** Maximum size of the values of one actor as JSON, in bytes. Each commit writes all of them. Default 1 MiB. */
+  /**
+   * Maximum size of the values of one actor as JSON, in bytes. Each commit writes all of them. Default 1 MiB.
+   *
+   * The maximum is 64 MiB. In JSON, binary data takes a third more space.
+   */
   readonly maxStorageBytes?: number | undefined;
   /**
    * Functions that convert stored values to the current shape, oldest first. A migration runs before `onStart`, for
    * each actor that was stored before you added the migration. The result is stored with the actor's next write. Until
    * that write, the migration can run again, unless it calls `flush()`. Add new migrations only at the end. To use
    * stored lists in a migration, declare its parameter as `DurableStorage`.
+   *
+   * Call `flush()` if the result is random or depends on the time. A migration that changes a list or the earliest
+   * alarm is stored at once. If a migration fails, nothing is stored.
    */
   readonly migrations?: readonly { migrate(storage: ActorStorage): void | Promise<void> }["migrate"][] | undefined;
   /**
@@ -104,7 +140,12 @@ export interface StorageOptions {
    * later release has applied up to this many migrations in total. Default: the length of `migrations`.
    */
   readonly readsUpToMigration?: number | undefined;
-  /** The node deletes and logs an alarm after this many attempts have thrown or were interrupted. Default: never. */
+  /**
+   * The node deletes and logs an alarm after this many attempts have thrown or were interrupted. Default: never.
+   *
+   * A single crash never deletes an alarm, because another handler may have caused the crash. The alarm gets one more
+   * attempt, and a node runs such last attempts one at a time.
+   */
   readonly maxAlarmAttempts?: number | undefined;
   /**
    * Whether a send **to** this type is repeated if its method throws an unexpected error. Only an expected error, such as
@@ -123,6 +164,13 @@ export interface HostStorageOptions extends Omit<StorageOptions, "store"> {
   /**
    * Set `true` to use the store of `settings.backend`. You can also pass a store such as `postgresStore({ … })`, which
    * your program then has to dispose. Without a store, an actor can have alarms but no values.
+   *
+   * A node that only calls the type needs no store. To add a store to a type that hands over its state with
+   * `onPassivate`:
+   *
+   * 1. Add the store, and let `onActivate` write the state that it receives to the storage.
+   * 2. Call each key once, so that `onActivate` runs for each entity.
+   * 3. Remove the hook.
    */
   readonly store?: Store | true | undefined;
 }

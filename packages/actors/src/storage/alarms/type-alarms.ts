@@ -54,7 +54,17 @@ export interface TypeAlarmsContext {
   readonly nameOf: (key: string) => string;
 }
 
-/** Fires the alarms in the shards that this node owns. Lists those that are near, so the others cost nothing. */
+/**
+ * Fires the alarms in the shards that this node owns. Lists those that are near, so the others cost nothing.
+ *
+ * Alarms are loaded only if they are due within the next 10 s, so later alarms take no memory. A node knows when its
+ * own next alarm is due. But another cluster or an SQL statement can also store alarms. To find those alarms, the node
+ * asks the store every 5 s, for one type after the other. The node asks only once an hour while it runs no stored actor
+ * and knows of no other cluster.
+ *
+ * A node keeps timers for 20,000 failing alarms of each type. Further failing alarms stay stored, and the node looks
+ * for them about once a minute. Only alarms with a timer count as overdue.
+ */
 export class TypeAlarms {
   readonly rules: AttemptRules;
   readonly #context: TypeAlarmsContext;

@@ -72,6 +72,10 @@ interface Entry {
  *
  * Busy entities may wait for one that has to load. So there is a *reserve* of the size of the limit, for the loads that
  * they can have caused.
+ *
+ * Types with neither a store nor the option `maxLive` share another 1/8 of the heap. Each of their entities counts as 1
+ * kB, or as 2 kB if it has `onAlarm`. At that limit, the type that takes most passivates its idle entities. The alarms
+ * of such types, and the states that `onPassivate` returns, stay in memory and are not counted.
  */
 export class LiveBytes {
   bytes = 0;

@@ -19,6 +19,12 @@ export interface OpenRequest {
  * Tells lost requests from slow ones before their timeout. While a request is late, one probe at a time asks the store.
  * The request is lost if a probe overtakes it, and the store has also left a probe or a small request without a
  * response.
+ *
+ * The node sends a lost request once more, and the store applies each write at most once.
+ *
+ * If the response to a commit is lost, the call waits. The node reads the record to find out whether the write was
+ * applied. This needs the store's optional method `read`. With a store that lacks `read`, the call fails with
+ * `NOT_CONFIRMED` if the write was applied.
  */
 export class LostRequests {
   readonly #clock: Clock;

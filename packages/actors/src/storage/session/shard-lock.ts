@@ -70,7 +70,18 @@ interface PendingAcquire extends PromiseWithResolvers<Term> {
   isFrom?: ((holder: Holder) => boolean) | undefined;
 }
 
-/** The lock of one shard, as this node knows it. `ShardLocks` makes the requests, and reports their results here. */
+/**
+ * The lock of one shard, as this node knows it. `ShardLocks` makes the requests, and reports their results here.
+ *
+ * If two clusters, or the two sides of a partition, use the same keys:
+ *
+ * - The larger cluster gets a shard if it has calls for that shard. It first waits until the calls in progress in the
+ *   smaller cluster have ended, but for 5 s at most.
+ * - If both clusters have the same size, the shard changes its owner only once.
+ * - A singleton or a job moves only to a larger cluster.
+ * - A shard becomes free when its cluster ends, or when its cluster has run none of the shard's keys for a minute.
+ * - A cluster that knows of no other cluster keeps the shards that it has locked in advance.
+ */
 export class ShardLock {
   readonly key: string;
   readonly #shard: number;

@@ -56,6 +56,18 @@ export interface StoreSessionContext extends Pick<StoreAgreementContext, "servic
 /**
  * One node in one store. The session gives out permits: it makes sure that all hosts have this database, renews the
  * tenure of the node, and locks shards under that tenure.
+ *
+ * At rest, a node makes at most two requests a second, to renew its tenure. A node that runs no stored actor or job
+ * only checks for alarms once an hour. A caller waits for so many requests in a row:
+ *
+ * - One for a write to a running key, or for a read of a missing key.
+ * - Two for the first write to a key in a locked shard.
+ * - Three if the key has just moved, or its shard is not locked.
+ *
+ * A move from a node of an older release takes more, and so does the first call on a node without a tenure. In
+ * PostgreSQL, a request on an open connection is normally one round trip. In MySQL, only a commit of values to existing
+ * records is one, and other commits and the loads of stored keys take five or more. In MongoDB, a commit is one, and a
+ * load one to three.
  */
 export class StoreSession {
   readonly requests: StoreQueue;

@@ -74,6 +74,13 @@ interface Witness {
  * - If none of them reaches the store either, their responses extend the trust of the node: see `one-writer.ts`.
  * - The responses also say whether other hosts could serve the keys. The `HostMachine` of each type then decides
  *   whether the node rests.
+ *
+ * With the default downing strategy, a member that was downed for its silence may still be running, and may reach the
+ * store. So the other nodes cannot trust their memory during an outage of the store:
+ *
+ * - If the member was downed before an outage, reads fail in each later outage. This ends when a new node has the
+ *   member's address, or when the nodes that downed the member have been replaced.
+ * - If the member falls silent during an outage, reads fail until that outage ends.
  */
 export class Witnesses {
   readonly #services: ActorServices;
