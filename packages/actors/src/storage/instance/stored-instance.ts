@@ -52,7 +52,21 @@ export interface StoredType extends StorageRules {
   ended(instance: StoredInstance): void;
 }
 
-/** The storage of one running singleton or entity, as its cell, its hooks and its alarms use it. */
+/**
+ * The storage of one running singleton or entity, as its cell, its hooks and its alarms use it.
+ *
+ * If a read-only store refuses a write, the instance keeps the write, and its fields, timers and tasks go on. Calls
+ * other than queries wait until the write is stored or has failed. A call that has run before the node learned of the
+ * refusal fails with the write. After that:
+ *
+ * - If the actor has queries, its other calls fail with `STORE_UNAVAILABLE`.
+ * - Otherwise, the next call starts a new instance from the confirmed state, because fields may hold the refused
+ *   values. Its start hooks fail if they write. A task starts again after the outage.
+ * - The instance stops if a method or an alarm is still in progress when its write fails, for example in `flush()`.
+ *
+ * If a failed write was never sent to the store, the record is unchanged. The actor then restarts with the last
+ * confirmed values, and reads keep working.
+ */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
   readonly handle: StorageHandle;

@@ -34,6 +34,9 @@ export interface OutageContext {
  * Lets loads and writes wait while the store is interrupted, by an election, a restart or new credentials. However many
  * of them wait, one probe at a time asks the store. In an outage that is already longer than its patience, work waits
  * only for the next probe.
+ *
+ * A request that exceeds the `timeoutMs` of the store counts as an interruption. If a node joins during an outage,
+ * shards with running actors move to it only afterwards.
  */
 export class Outage {
   readonly #context: OutageContext;

@@ -32,6 +32,10 @@ export interface TenureContext {
 /**
  * The record of one node in one store. The node renews it for as long as it needs it, and removes it afterwards. The
  * renewals also tell whether the store works for this node.
+ *
+ * While a renewal is late, calls and outputs wait for up to 90 % of `settings.actors.callTimeoutMs`. Then a call that
+ * has not begun fails with `STORE_UNAVAILABLE`, and a call whose method has run fails with `NOT_CONFIRMED`. A node that
+ * can renew its tenure keeps its keys, even if its other requests fail.
  */
 export class Tenure {
   term: Term | undefined;

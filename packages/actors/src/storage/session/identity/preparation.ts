@@ -15,6 +15,8 @@ export interface PreparationContext {
 /**
  * Keeps the keys of a type on their hosts until a new host can load them. Its first load needs about ten requests in a
  * row: for the identity of the store, the proof and the tenure. On a slow store, calls cannot wait for so long.
+ *
+ * `/ready` does not wait for the preparation. A key that is loading for a call handles that call before it moves.
  */
 export class Preparation {
   readonly #context: PreparationContext;

@@ -37,7 +37,16 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly onAside: () => void;
 }
 
-/** Makes sure that this node has the same database for a type, a singleton or a job as its other hosts. */
+/**
+ * Makes sure that this node has the same database for a type, a singleton or a job as its other hosts.
+ *
+ * The right database is the one that the cluster already uses. If all hosts have only just started, they choose the
+ * database whose identity was written first. If the last host with the right database leaves, calls fail with
+ * `STORE_UNAVAILABLE`.
+ *
+ * With the store of a backend, each readiness probe makes an idle node check its database, and the next probe has the
+ * result. With another store, an idle node notices a change at its next call, or when a new host starts.
+ */
 export class StoreAgreement {
   /** Why this node loads nothing. */
   problem: string | undefined;
