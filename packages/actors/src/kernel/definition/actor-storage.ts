@@ -150,11 +150,22 @@ export interface StorageOptions {
   /**
    * Whether a send **to** this type is repeated if its method throws an unexpected error. Only an expected error, such as
    * one with `expected: true`, then rejects the send. Default `false`: each error of the program rejects the send.
+   *
+   * - An `AbortError` or an error of Rollcall, such as `TOO_LARGE` or `TIMED_OUT`, repeats the send with either value.
+   * - Any error after an early commit rejects the send, because such a method never runs twice.
+   * - Arguments that a schema refuses count as an unexpected error. The error of an interceptor counts like an error of
+   *   the method.
+   *
+   * While a send is repeated, the sender's later sends to that receiver wait.
    */
   readonly retrySends?: boolean | undefined;
   /**
    * The minimum time for which an actor remembers an `idempotencyKey`, in milliseconds. The value has to be a minute or
    * more. Default: 24 hours.
+   *
+   * An actor can have five million receipts, and refuses new keys with `TOO_LARGE` beyond that. So lower this time if
+   * one actor gets more than 45 such calls a second all day. When receipts expire, an alarm starts the entity to delete
+   * them, which runs its `onStart`.
    */
   readonly receiptLifetimeMs?: number | undefined;
 }

@@ -59,7 +59,15 @@ export type Sender<Ref> = {
     : never]: Ref[Name] extends (...args: infer Args) => unknown ? (...args: Args) => void : never;
 };
 
-/** The argument of `onSendFailed`. `Args` are the parameters of the method that was sent. */
+/**
+ * The argument of `onSendFailed`. `Args` are the parameters of the method that was sent.
+ *
+ * The writes of `onSendFailed` are stored once. The hook runs without a context, like `onAlarm`.
+ *
+ * Keep `onSendFailed` free of early commits. If it has committed writes and then throws or crashes, a second run could
+ * refund twice. So Rollcall calls the hook `onCompensationInterrupted` instead, with the same argument, until that hook
+ * returns. Without that hook, the send stays stored and is reported as stuck.
+ */
 export interface FailedSend<Args extends readonly unknown[] = readonly unknown[]> {
   /** The type of the receiver, or the name of a singleton, which has no key. */
   readonly type: string;
@@ -90,6 +98,12 @@ export interface ListsAndSends {
    *
    * The returned methods throw `NOT_SENDABLE` if an argument cannot be sent. They throw `TOO_LARGE` if the arguments
    * exceed `maxStorageBytes`, if one commit would have 8 MiB more than that, or if a million earlier sends wait.
+   *
+   * A send takes the size of its arguments and about 50 bytes. An interceptor adds strings to it in `prepareSend`. Its
+   * `call` and `handle` run for each delivery, and find the stored strings in the context.
+   *
+   * Put what the receiver needs to know about the sender into the arguments. Two actors that look each other up with
+   * `readOnly` calls at the same time wait until a timeout.
    */
   send<Ref extends AnyActorRef>(receiver: Ref): Sender<Ref>;
 }

@@ -31,6 +31,11 @@ export interface ReceiptRules extends IndexRules {
 
 /**
  * The outcomes of the calls with an idempotency key to one instance. They are a list, so a commit writes only its tail.
+ *
+ * - A repetition waits for a first call that is still running. It can run after calls that were made later.
+ * - The order of an object's fields does not matter when the arguments are compared.
+ * - If the first call has thrown after an early commit, a repetition gets the same error. If a crash has interrupted
+ *   the first call after an early commit, a repetition fails with `NOT_CONFIRMED`.
  */
 export class Receipts {
   readonly #gate: OutputGate;

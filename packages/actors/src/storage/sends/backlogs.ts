@@ -28,6 +28,14 @@ interface Taken {
  * Moves the sends of one instance from its backlogs towards its channels. A send leaves one place and enters the next
  * in one amendment. While a backlog exists, a draft changes no later place, so the amendment is right with and without
  * it.
+ *
+ * There is a backlog for each busy receiver, and one for each type of entities with many receivers. `rollcall entity`
+ * shows the latter as a list, such as `sends to feed "*"`.
+ *
+ * A sender works on 128 receivers at a time. A receiver that fails makes room for the next one, but its first sends
+ * stay in the record, as rejected sends do. Each commit of the sender writes those sends, so thousands of failing
+ * receivers make it slow. If they fill three times `maxStorageBytes`, the backlog of their type waits until some have
+ * ended.
  */
 export class Backlogs {
   readonly #gate: OutputGate;
