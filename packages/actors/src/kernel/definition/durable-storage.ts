@@ -7,6 +7,10 @@ import type { AnyActorRef } from "./reference.js";
  * ask the store; they reject with `STORE_UNAVAILABLE` if it does not respond.
  *
  * Each entry has a *position*, which counts from 0 and stays the same when earlier entries are trimmed.
+ *
+ * A read includes the earlier changes of the same call, and does not commit them. A loop ends with the entry that was
+ * the last one when the loop began. If another call trims the list meanwhile, the loop can skip the trimmed entries. It
+ * can also yield an entry that another call has replaced meanwhile.
  */
 export interface StoredList<Entry = unknown> extends AsyncIterable<Entry> {
   /** The number of entries. */
@@ -34,7 +38,12 @@ export interface StoredList<Entry = unknown> extends AsyncIterable<Entry> {
     readonly from?: number | undefined;
     readonly reverse?: boolean | undefined;
   }): AsyncIterableIterator<[position: number, entry: Entry]>;
-  /** Keeps only the last `keep` entries. */
+  /**
+   * Keeps only the last `keep` entries.
+   *
+   * Older entries are in pages of up to 12 kB or 64 entries. The owner deletes a page about ten seconds after all of
+   * its entries were trimmed or deleted. If the owner crashes first, an alarm starts the entity on the next owner.
+   */
   trim(keep: number): void;
   /** Deletes the list. The next entry gets the position 0. */
   delete(): void;
@@ -43,6 +52,10 @@ export interface StoredList<Entry = unknown> extends AsyncIterable<Entry> {
 /**
  * Stores a copy of an entry in place of the one at a position. The change commits with the call, and the old entry leaves
  * the database within seconds, also if it was trimmed.
+ *
+ * That takes about five requests for each page. If the owner crashes first, the next owner does it within 30 s, as long
+ * as the store works. A late write of the old owner cannot bring the entry back. After a rollback within that time, a
+ * release without this function shows the earlier entry.
  *
  * @param list a result of `storage.list`
  * @throws ActorError `INVALID_OPTION` for a position that no entry has had; the errors of `append`

@@ -16,7 +16,18 @@ interface FollowedList<Entry> {
 
 type Place = Omit<ListCursor, "taken">;
 
-/** Implements `followList`. A follower holds one page at most, however far it is behind. */
+/**
+ * Implements `followList`. A follower holds one page at most, however far it is behind.
+ *
+ * - When the reader calls the method again, `from` is ignored. So the method can compute it, such as `list.end - 50`.
+ *   Neither a move nor a shutdown waits for the stream.
+ * - If the method maps or filters the entries, each value arrives once, provided that it depends only on its entry.
+ *   Values that the method yields before `followList` arrive only the first time.
+ * - If the method runs again and returns without `followList`, the stream fails with `INVALID_ACTOR`.
+ * - A reader that has an entry does not get its replacement.
+ * - After `erase`, the reader starts the entity again, and fails with `INVALID_ARGUMENTS`.
+ * - A reader on a release without `followList` gets an ordinary stream, which ends when the actor moves.
+ */
 export async function* follow<Entry>(list: FollowedList<Entry>, from: number): AsyncGenerator<[number, Entry], never> {
   const progress = streamProgress();
   const gate = progress?.storage;
