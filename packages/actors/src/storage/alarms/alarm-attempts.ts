@@ -39,6 +39,9 @@ export interface AttemptRules {
 /**
  * Counts the attempts of the alarms of one instance. With a store, an attempt is durable before its handler runs, and
  * has moved the alarm to the time of the next one. So a handler that ends its process backs off, too.
+ *
+ * An attempt counts against `maxBackgroundTasks` from the start of its actor until the commit of its handler. An alarm
+ * that pauses because it has hung still waits if the program sets it again under the same name.
  */
 export class AlarmAttempts {
   /** The attempt that is counted, and whose handler has not been called. */

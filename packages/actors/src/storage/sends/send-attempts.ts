@@ -42,6 +42,13 @@ export interface SendWork {
  *
  * A first attempt is not stored, so a send that succeeds costs no further commit. In exchange, a send that is loaded
  * without attempts counts as interrupted once. Each later attempt is durable before it begins.
+ *
+ * A send that gets no response within `callTimeoutMs` counts as interrupted, because the sender cannot tell that from a
+ * crash. If the receiver turns out to have survived, further attempts get a minute for their response, and the pauses
+ * of an error.
+ *
+ * A delivery counts against `maxBackgroundTasks` of the sender's node until its response or timeout, and a compensation
+ * until its commit. The sends to one receiver fill at most a quarter of that limit.
  */
 export class SendAttempts {
   readonly #gate: OutputGate;
