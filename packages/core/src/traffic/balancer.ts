@@ -27,6 +27,10 @@ export interface Balancer extends Disposable, AsyncDisposable {
    * Runs `work`, which makes one request to the given instance, and throws if the instance is to blame. If no connection
    * could be made, `work` runs again with another instance.
    *
+   * For that, the error or its `cause` has to name the address and port of the instance, as the errors of Node.js do. A
+   * failure to connect to another address is not repeated, because the instance may have handled the request and
+   * redirected the client.
+   *
    * @throws the last error of `work`, or as {@link pick}
    */
   call<Result>(work: (target: Target) => Result | PromiseLike<Result>, options?: CallOptions): Promise<Result>;
@@ -51,6 +55,15 @@ const OWNER = "balancer";
  * Picks among the ready instances of a discovery: by priority, zone, weight and calls in flight. An instance that keeps
  * failing is ejected for 1 s, doubling up to 30 s. It subscribes at the first call, keeps
  * its listing while the registry fails, and doubts losses like `doubtLosses`. It does not dispose the discovery.
+ *
+ * Round robin is better in two cases:
+ *
+ * - `zone` is set, and the zone cannot serve its clients. The balancer learns that only from failed or slow calls.
+ *   Suppose that all clients are in one of two zones for ten minutes. If each zone has a rate limit of 70 % of the
+ *   calls, under 100 of 60,000 calls fail. If each zone can serve two thirds of the calls in 600 ms each, under 5 %
+ *   wait, and take up to 2 s. With round robin, no call fails or waits.
+ * - A near or fast instance fails less than about 1 in 150 calls. That does not stand out, so it keeps its larger
+ *   share.
  *
  * @throws DiscoveryError `INVALID_OPTION`
  */

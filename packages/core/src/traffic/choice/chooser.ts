@@ -25,7 +25,30 @@ interface Ejection<Member> extends HeapEntry {
   readonly since: number;
 }
 
-/** Decides which candidate gets the next call, and ejects outliers. Balancers, gRPC channels and pools share it. */
+/**
+ * Decides which candidate gets the next call, and ejects outliers. Balancers, gRPC channels and pools share it.
+ *
+ * An instance is passed over while it has 1.25 times its share of the calls in flight, so a slow instance gets fewer
+ * calls. Four limits keep this rule from concentrating the load:
+ *
+ * - An instance gets at most twice its share of the calls.
+ * - An instance with an error among its last 20 calls gets at most its share, because failing fast makes it look idle.
+ * - An instance that clearly fails more often than the others gets less than its share: 6 % less if 3 % of its calls
+ *   fail. That takes twice their failure rate over about 500 calls, and a margin for chance of at least three failures.
+ * - A call counts for its first 1 to 2 s. After that, an open stream or connection has no effect on other calls.
+ *
+ * The calls for which working instances have no capacity go to other zones, then to the next priority, and then to the
+ * ejected instances. If nine of ten instances are ejected, the tenth gets a fifth of the calls, so that an overload
+ * does not bring it down too.
+ *
+ * The rules follow Envoy's weighted round robin, with these differences:
+ *
+ * - Instances with a similar load take exact turns. Envoy's least request takes the better of two random instances.
+ * - Ejections are shorter, and end with a single call. A low success rate only lowers the share, and needs no minimum
+ *   of instances.
+ * - The overprovisioning factor is 2 instead of 1.4, and also replaces `max_ejection_percent` and the panic threshold.
+ * - The zones of other clients are unknown, so the calls in flight also decide between zones.
+ */
 export class Chooser<Member extends Candidate> {
   /** The best first. */
   levels: readonly Level[] = [];
