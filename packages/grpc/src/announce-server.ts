@@ -21,7 +21,11 @@ export interface GrpcServer {
 }
 
 export interface AnnounceServerOptions {
-  /** The host at which clients reach the server. */
+  /**
+   * The host at which clients reach the server.
+   *
+   * `0.0.0.0`, `::` and `auto` are refused.
+   */
   readonly host: string;
   /** The port at which clients reach the server. */
   readonly port: number;

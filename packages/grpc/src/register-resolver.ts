@@ -22,6 +22,19 @@ const registered = new WeakMap<object, Map<string, Service>>();
  *
  * Further calls add services. A name that is registered again has the new discovery for channels that connect later.
  *
+ * - The statuses `UNAVAILABLE`, `DEADLINE_EXCEEDED`, `INTERNAL`, `UNKNOWN`, `UNIMPLEMENTED`, `DATA_LOSS` and
+ *   `RESOURCE_EXHAUSTED` count as failures of an instance. A retry prefers an instance whose last call has not failed.
+ * - If the channel's `grpc.service_config` has a `loadBalancingConfig` (not the older `loadBalancingPolicy`), that
+ *   policy gets all ready instances, whatever their zone, priority and weight. Retries and timeouts of the config
+ *   always apply.
+ * - Host names in a listing are looked up for each connection. A name is one instance, even if it has several
+ *   addresses.
+ * - A call with `waitForReady` in its metadata waits for an instance until its deadline.
+ * - If a server crashes, its calls in flight fail, unless the channel has a retry policy. Later calls go to other
+ *   servers, even while it is listed. If it returns, grpc-js reconnects within `grpc.max_reconnect_backoff_ms`.
+ * - Let a pending `client.waitForReady()` finish before `close()`. grpc-js revives a closed channel for it, and on a
+ *   channel older than 27 minutes the resolver cannot tell that from the end of an idle period.
+ *
  * @param grpc the copy of `@grpc/grpc-js` that the clients use
  * @param services a discovery for each name. With TLS, the certificates of the servers must have this name
  * @returns disposing it removes the names. Connected channels keep their discovery until they are idle or closed

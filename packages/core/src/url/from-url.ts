@@ -12,6 +12,15 @@ import { invalidUrl } from "./url-text.js";
  * Creates the discovery for a URL such as `consul://10.0.0.7/orders`, with the adapter that has its scheme. A URL can
  * read files, so take it only from your own configuration.
  *
+ * - Consul, etcd, NATS, DNS, PostgreSQL and MongoDB take several servers. Each server may repeat the scheme and the
+ *   same login.
+ * - A repeated parameter is a list, for options such as Consul's `tag`. Other options must have the same value each
+ *   time.
+ * - A parameter that contradicts another part is refused, as in `/orders?service=blue`. So is `tls=false` beside an
+ *   option or a scheme that asks for TLS.
+ * - The prefix `jdbc:` is ignored. `valkey:` and `valkeys:` are the same as `redis:` and `rediss:`.
+ * - An error names a wrong part by its position if that part may be a secret.
+ *
  * @throws DiscoveryError `INVALID_OPTION` or `INVALID_ENDPOINT` if the URL is missing or wrong
  */
 export function discoveryFromUrl(url: string | undefined, adapters: readonly AdapterDescription[]): ServiceDiscovery {
