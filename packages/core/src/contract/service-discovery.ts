@@ -92,6 +92,8 @@ export interface ServiceDiscovery extends Partial<AsyncDisposable> {
   /**
    * Called before a node with `settings.node.host = "auto"` listens on `port`. If it fails, the node calls it again,
    * and does not start without a result. The sources of a combinator are asked too.
+   *
+   * The node fails with `NO_ADDRESS` after `settings.node.hostTimeoutMs`. Return `{}` if it can do without a hint.
    */
   addressHints?(request: { readonly port: number; readonly signal: AbortSignal }): AddressHints | Promise<AddressHints>;
 
