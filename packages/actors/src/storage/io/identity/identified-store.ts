@@ -54,6 +54,10 @@ const highest = (marks: readonly Mark[]): Mark =>
  * Wraps a store, and refuses it unless it is the database that this node has found at first. Each fencing load includes
  * a copy of the identity, so nothing is loaded from another database. A commit needs no check: it rests on the version
  * from a fencing load.
+ *
+ * After a restore under running nodes, a job keeps the progress that the cluster knows, so it repeats no occurrence.
+ * Handed-over states from before the restore are dropped. An idle node notices an older dump of the same data only with
+ * its next request to the store, and until then can still hand over such a state.
  */
 export class IdentifiedStore implements Store {
   readonly name: string;
