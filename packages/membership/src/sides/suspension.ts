@@ -28,8 +28,8 @@ export const DECIDES_WITHIN_MS = 3_000;
  * Suspends what a node owns while it is not sure of being on the side that can win.
  *
  * - With a strategy that counts members: at once, if the strategy would down the node without the missing members.
- * - With a lease: at once, if more members are silent than respond. Otherwise after 12 s without a decision, or after 3
- *   s in a cluster of two. Members whose process has ended suspend no node.
+ * - With a lease: at once, if more members are silent than respond. Otherwise after 12 s without a decision, or after
+ *   3 s in a cluster of two. Members whose process has ended suspend no node.
  *
  * The times follow the failure detector: with `wan`, they are three times as long.
  */

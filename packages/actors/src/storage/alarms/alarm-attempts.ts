@@ -145,6 +145,8 @@ export class AlarmAttempts {
   /**
    * Moves an alarm that pauses because it has hung. Stores only a short step, so that a deploy or a repair ends the pause.
    *
+   * No pause exceeds 256 times `hookTimeoutMs`.
+   *
    * @returns false if the alarm does not pause
    */
   #postpone([name, alarm]: NamedAlarm, now: number): boolean {
