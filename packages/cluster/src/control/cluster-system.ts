@@ -250,6 +250,23 @@ export class ClusterSystem implements AsyncDisposable {
   /**
    * Leaves the cluster gracefully and releases all resources. Can be called at any time and more than once. The other
    * nodes see this node as leaving, then down, then removed.
+   *
+   * `cluster.leave()` and the end of an `await using` block do the same. Leaving usually takes a fraction of a second.
+   *
+   * The node first waits 2 s for its tasks. While a member is silent, the node then keeps serving its singletons and
+   * entities: for up to 8 s with a backend, and 20 s with the default strategy or a strategy that keeps one side. It
+   * does not stay if it is cut off and has stopped its instances, or if no other host is up.
+   *
+   * The further limits follow `settings.leave.stepTimeoutMs`. With the default, these steps take up to 12 s if no other
+   * node responds:
+   *
+   * - A call or a hook of a singleton or an entity gets 6 s. Then its state is lost, and the call fails with
+   *   `NODE_DOWN`. After a slow call, `onPassivate` gets at least 4 s.
+   * - If all members are busy or unreachable, states wait for 8 s. Then they are lost.
+   * - An `onLeave` hook gets 2 s.
+   * - Other actors get 2 s for their mailboxes and `onStop`. Calls that have not begun then fail with `SHUT_DOWN`.
+   *   Running calls fail with `NODE_DOWN`, but get 2 s more if calls were refused.
+   * - A handover that makes progress gets 120 s, or as long as `hookTimeoutMs` or a job's `stopWithinMs` needs.
    */
   shutdown(): Promise<void> {
     return this.#node.shutdown();

@@ -91,6 +91,13 @@ export class NodeEnding {
     this.#logger.error({ advice: UNHANDLED_ADVICE }, "this node was downed, and nothing in the program brings it back");
   }
 
+  /**
+   * 1. After its tasks, the node withdraws its announcement, stops joining, and waits until its instances can move.
+   * 2. The node becomes `leaving`. It still handles calls, but refuses new nodes.
+   * 3. When the leader has seen that, the node hands over its instances, and its actors finish their calls.
+   * 4. The node tells each member that it has handled its last call, and becomes `down`.
+   * 5. When the leader has seen that, the node closes its connections and timers. The leader removes the member.
+   */
   async #end(reason: Termination["reason"], totalMs = Infinity): Promise<void> {
     const { actors, addressWatch, announcement, backend, events, leases, protection } = this.#node;
     const { scheduler, self, settings, sharedAddress, sharedService, shell } = this.#node;

@@ -5,35 +5,77 @@ import { isServer, type ShutdownServer } from "./servers.js";
 
 /** Options of `gracefulShutdown`. */
 export interface ShutdownOptions {
-  /** The platform's time between the signal and `SIGKILL`, in milliseconds. Default 10,000, as with Docker. */
+  /**
+   * The platform's time between the signal and `SIGKILL`, in milliseconds. Default 10,000, as with Docker.
+   *
+   * On Kubernetes, subtract the time of a `preStop` hook.
+   */
   readonly graceMs?: number | undefined;
   /**
    * What accepts work: servers of `node:http`, `node:https` and `node:http2`, Fastify instances, servers of Socket.IO
    * and `ws`. A function stops anything else, such as the consumer of a queue, and resolves when its work has ended.
    * Unless `exit` is false, the other HTTP/1 servers of the process are drained too.
+   *
+   * - Clients of `ws` and `@fastify/websocket` get the close code 1001. Other WebSockets are cut without a code.
+   * - Socket.IO closes its transports, so its clients reconnect. The last requests and `disconnect` listeners can still
+   *   emit to other processes.
+   * - With HTTP/1, the shutdown waits until an `async` listener returns, even after its response. If the client of
+   *   another handler has hung up, the shutdown waits for the end of the response, and only warns if it never ends.
+   * - A handler is not awaited if its client left during a stream, or more than `graceMs` before the signal.
    */
   readonly servers?: readonly ShutdownServer[] | undefined;
   /**
    * How long streams of this node's actors, and event streams in response to a `GET`, may continue after the drain, in
    * milliseconds. The wait ends earlier if the time for requests is over. Default: 30 % of `graceMs`. Set it to 0 if
    * your streams never end by themselves.
+   *
+   * If only some streams are endless, end them when `closing` aborts. An event stream in response to a `POST` counts as
+   * an ordinary request. Entities and singletons without tasks accept new streams until the node leaves, so a late
+   * stream can be cut.
+   *
+   * Cut streams count in `cutStreams`, and do not change the exit code. The node does not wait if it was downed, with
+   * `settings.development`, or after Ctrl-C on a terminal. It logs cut streams as a warning only if it has waited.
    */
   readonly streamsMs?: number | undefined;
-  /** Closes what requests and actors need, such as database pools. Called after the node has left. */
+  /**
+   * Closes what requests and actors need, such as database pools. Called after the node has left.
+   *
+   * The `onClose` hooks of Fastify run before this function.
+   */
   readonly close?: (() => unknown) | undefined;
   /**
    * How long the servers go on accepting while the process is not ready, in milliseconds: the time that the load balancer
    * needs to notice. Default: 30 % of `graceMs`, at most 10,000. At most 60 % of `graceMs`.
+   *
+   * Choose more than the interval of the health check times its number of failures. If the time also exceeds the
+   * server's `keepAliveTimeout`, no client sends a request on an idle connection just as the server closes it.
+   *
+   * Meanwhile, pools choose actors on other nodes, and each response of HTTP/1 closes its connection unless your code
+   * sets `Connection`. There is no wait with `settings.development`. On a terminal, there is no wait after Ctrl-C, or
+   * if the node is the only member.
    */
   readonly drainMs?: number | undefined;
-  /** The signals that begin the shutdown. Default `SIGTERM` and `SIGINT`, and nodemon's `SIGUSR2` if it has no other listener. */
+  /**
+   * The signals that begin the shutdown. Default `SIGTERM` and `SIGINT`, and nodemon's `SIGUSR2` if it has no other
+   * listener.
+   *
+   * With `[]`, only `stop()` or the end of the node begins the shutdown. `exit: false` turns the default for `SIGUSR2`
+   * off. In development, `SIGUSR2` counts even if it has another listener. A second Ctrl-C exits at once.
+   */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
-  /** Whether the process ends afterwards. Default true. */
+  /**
+   * Whether the process ends afterwards. Default true.
+   *
+   * Open handles do not keep the process alive. With `false`, as in tests, only the named servers are closed.
+   */
   readonly exit?: boolean | undefined;
   /**
    * For a process without a supervisor: the function that has started this node. If the node is downed, the shutdown closes
    * `servers`, calls `close`, and then calls this function instead of ending the process. The call is repeated while the
    * machine has no address for the node. Any other error of the function is an unhandled rejection.
+   *
+   * If the function starts a timer or a server, end it through `close` or `servers`. A signal or `rollcall leave` still
+   * ends the process. Without this option, a node that has always been alone keeps running if it loses its address.
    */
   readonly restart?: (() => unknown) | undefined;
 }
