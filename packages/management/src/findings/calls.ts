@@ -1,7 +1,11 @@
 import type { CallFigures, MethodFigures, MinuteFigures, NodeReport } from "../reports.js";
 import type { ClusterReport } from "./cluster-report.js";
 
-/** The calls of all members during the last minutes: the outcomes as callers got them, the times as actors took them. */
+/**
+ * The calls of all members during the last minutes: the outcomes as callers got them, the times as actors took them.
+ *
+ * A `storage.send` counts as one call when its receiver has handled it, and also as an error if it was rejected.
+ */
 export interface CallSummary {
   /** The sums of `methods`. */
   readonly calls: number;

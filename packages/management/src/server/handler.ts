@@ -44,6 +44,9 @@ type Arguments =
 /**
  * Creates a function that answers requests to the management of a node. Mount it in the server of the application.
  *
+ * The handler also responds while the node is not up. It ends its streams when the server or the system closes. Its
+ * JSON has line breaks unless the client asks for `application/json`. Its page loads nothing from other servers.
+ *
  * @throws ClusterError `INVALID_SETTING`
  */
 export function managementHandler(system: ClusterSystem, options: ManagementOptions = {}): ManagementHandler {

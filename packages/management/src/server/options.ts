@@ -19,6 +19,9 @@ export interface ManagementOptions {
    * The token that clients send as `Authorization: Bearer …`: at least 16 characters without white space, as `openssl
    * rand -base64 32` makes them, or a function that returns it for each request. Default: the environment variable
    * `ROLLCALL_TOKEN`.
+   *
+   * A missing or wrong token gets 401. The read token gets 403 where this token is needed. Behind a proxy with a login,
+   * clients send `X-Rollcall-Token` instead. A refusal is 403 then, so that a browser keeps the password of the proxy.
    */
   readonly token?: Token | undefined;
   /**
@@ -29,12 +32,33 @@ export interface ManagementOptions {
   /**
    * Whether clients on this machine need the token to read, too. Set it if a proxy on this machine forwards requests
    * of others, because not all proxies say so. Default `false`.
+   *
+   * A request counts as local if its connection and its `Host` header name loopback, and no header shows a proxy or
+   * another web site. A request with HTTP/1.0, which nginx sends by default, counts as proxied.
    */
   readonly requireToken?: boolean | undefined;
   /**
    * What else has to hold before this node is ready, by name. A check fails if its function returns `false`, throws, or
    * takes longer than 900 ms; its signal aborts then. Until all checks have passed once, the node leaves entities,
    * singletons, jobs, workers and calls of pools to other hosts. Default: none.
+   *
+   * The node runs the checks by itself about once a second, and logs their errors after 30 s. `/ready` names the failed
+   * checks, and shows their errors to clients with read access. If your framework has its own readiness route, pass the
+   * same checks to `managementHandler`. You need not mount the handler.
+   *
+   * Before the checks have passed once:
+   *
+   * - A node that has already got work gives that work back when a check fails.
+   * - If no other host of a type has passed its checks, the node runs that type, so a check may call an entity. In a
+   *   rollout, such a check reaches an old node, and says nothing about the new code.
+   * - If the last other host of a job goes, the node waits for a successor: for half of `lateMs`, at most 5 minutes.
+   * - An old host that is busy or lacks the store gives the node no keys. The exception is a node that has joined after
+   *   the old hosts lost the store, as after a change of the password.
+   *
+   * If a probe finds a failing check later, all nodes run their checks once a second. If the checks fail for 3 s and
+   * pass on other hosts, those hosts get the node's stored actors and jobs. Pools stay. After `callTimeoutMs`, the move
+   * gives up work for which no caller waits. The keys return when the checks have passed for 5 s, or for a minute after
+   * a relapse.
    */
   readonly ready?: Readonly<Record<string, ReadyCheck>> | undefined;
   /** The methods that `rollcall call` may call, by type of entities, such as `{ wallet: ["add"] }`. Default: none. */
@@ -51,7 +75,12 @@ export interface ManagementOptions {
    * `managementServer`; for a handler, the port of the node that Prometheus asks.
    */
   readonly advertisedPort?: number | undefined;
-  /** Receives a warning for each change that a client requests, and errors. Default: `settings.logger`. */
+  /**
+   * Receives a warning for each change that a client requests, and errors. Default: `settings.logger`.
+   *
+   * A request for the values of an entity is logged too. `client` is the address of the connection. `forwardedFor` and
+   * `user` come from headers, so trust them only if the client is your proxy. `failure` has the code of an error.
+   */
   readonly logger?: Logger | undefined;
 }
 
