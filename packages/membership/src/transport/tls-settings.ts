@@ -11,13 +11,22 @@ import { ClusterError } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
 import type { SecretFile } from "../secrets.js";
 
-/** The path of a file, or the content: a text with `-----BEGIN`, or bytes. PEM or DER. Only files are reloaded. */
+/**
+ * The path of a file, or the content: a text with `-----BEGIN`, or bytes. PEM or DER. Only files are reloaded.
+ *
+ * One PEM file can contain the certificates and the key, in any order. An intermediate CA works without its root. For
+ * base64, pass `Buffer.from(text, "base64")`. Convert a PKCS#12 file with `openssl pkcs12 -in node.p12 -nodes -out
+ * node.pem`, and add `-legacy` for files of old Windows and Java versions.
+ */
 export type TlsMaterial = string | Uint8Array;
 
 /**
  * Decides whether a trusted certificate belongs to the node that presents it: `true`, or the reason why not, which
  * both sides show. Both sides call it during every handshake. A node also calls it with its own certificate, when it
  * loads its files. It must not return a promise.
+ *
+ * A promise or an exception counts as a refusal. For asynchronous checks, use `settings.admission`. To bind each node
+ * to the address in its certificate, the patterns `["DNS:{host}", "IP:{host}"]` are enough.
  */
 export type PeerCheck = (certificate: X509Certificate, claimed: UniqueNode) => boolean | string;
 

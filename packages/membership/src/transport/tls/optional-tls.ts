@@ -15,7 +15,12 @@ export function detectTls(socket: Socket, onDetected: (isTls: boolean) => void):
   });
 }
 
-/** Dials again without TLS only if the peer has responded with other bytes than TLS, as every node without it does. */
+/**
+ * Dials again without TLS only if the peer has responded with other bytes than TLS, as every node without it does.
+ *
+ * A refused certificate stays an error. A release without `settings.transition` reports the first attempt as
+ * `NOT_UNDERSTOOD`, and accepts the second connection.
+ */
 export async function preferTls(secure: Promise<Connection>, plain: () => Promise<Connection>): Promise<Connection> {
   try {
     return await secure;

@@ -34,6 +34,10 @@ const PEERS_AT_ONCE = 8;
 /**
  * Tries new credentials in a TLS handshake with each peer. Open connections cannot tell the result: they show neither
  * the CAs of a peer nor the certificate that it has now. An objection to the certificate precedes one to the CAs.
+ *
+ * After an objection, the node keeps its previous certificate or CAs, names the peer in `reloadError`, and tries again
+ * whenever it reads its files. A change of the CA still needs three rounds: this check misses nodes that start later or
+ * do not respond, and the CAs that clients trust. With `mutual: false`, a dialled peer checks no certificate.
  */
 export async function findObjection(
   peers: readonly Endpoint[],
