@@ -7,7 +7,12 @@ import { reject } from "./handshake/offer-checks.js";
 /** Maximum length of a reason, in characters. */
 const MAX_REASON = 200;
 
-/** Calls the admission hook for nodes that are not members, with a time limit and a maximum number of pending calls. */
+/**
+ * Calls the admission hook for nodes that are not members, with a time limit and a maximum number of pending calls.
+ *
+ * Both nodes of a new connection call their hook before they exchange data. If both dial at the same time, a hook can
+ * be called twice. A refused node tries again every 30 s while the address is listed, and the hook is called again.
+ */
 export class AdmissionControl {
   readonly #own: AssociationsContext;
   #open = 0;
