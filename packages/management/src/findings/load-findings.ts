@@ -9,7 +9,16 @@ const CONTAINER_SHARE = 0.95;
 /** A single block of this length can be the reason why calls time out, in milliseconds. */
 const LONG_BLOCK_MS = 2_000;
 
-/** Members that lack memory or processor time. Memory comes first, because a full heap also blocks the event loop. */
+/**
+ * Members that lack memory or processor time. Memory comes first, because a full heap also blocks the event loop.
+ *
+ * Memory is short if the heap is 80 % full after a full garbage collection, or if the process uses 95 % of its
+ * container's memory. The event loop is slow in each of these cases:
+ *
+ * - Timers were repeatedly 250 ms late in the last 20 s, or that late since the previous report.
+ * - The loop was busy for 90 % of the last 10 s, and its turns take 100 ms on average.
+ * - Calls time out, and the loop was that busy or was blocked for 2 s.
+ */
 export function loadFindings(clusterReport: ClusterReport): Finding[] {
   return [...fullMembers(clusterReport), ...slowMembers(clusterReport)];
 }

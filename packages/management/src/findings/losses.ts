@@ -23,7 +23,11 @@ interface Departure {
 
 type Loss = Departure & { readonly cause: Exclude<Cause, "left"> };
 
-/** Members that the cluster has lost. Those that no node has replaced get one finding for each event, newest first. */
+/**
+ * Members that the cluster has lost. Those that no node has replaced get one finding for each event, newest first.
+ *
+ * A report has only the latest 20 changes of the membership, so a loss can disappear before its time is over.
+ */
 export function lossFindings(clusterReport: ClusterReport): Finding[] {
   const now = Math.max(...clusterReport.reports.map(({ at = 0 }) => at));
   const living = clusterReport.cluster.members.filter(({ status }) => status !== "down");

@@ -13,6 +13,9 @@ interface Message {
 /**
  * What members tell each other without a request. A strained node sends its load, because it may be unable to respond
  * later. A new node gets the recent losses, because their witnesses may be replaced too. A healthy cluster sends nothing.
+ *
+ * Members pass on the latest 20 losses. If all members crash, the next cluster learns only their addresses, and only if
+ * it has a backend.
  */
 export class SharedTroubles {
   readonly #extension: ExtensionContext;
