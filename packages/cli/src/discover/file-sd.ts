@@ -63,7 +63,12 @@ function replace(file: string, text: string): void {
   }
 }
 
-/** Prometheus 2 refuses the whole file for one label name with other characters than these. */
+/**
+ * Prometheus 2 refuses the whole file for one label name with other characters than these.
+ *
+ * Punctuation becomes `_`, and a letter outside ASCII becomes its code, such as `u5730`. If two names are equal then,
+ * the caller adds a further `_` to the second name.
+ */
 function labelName(key: string): string {
   return key.replaceAll(/\P{ASCII}/gu, (letter) => `u${letter.codePointAt(0)?.toString(16)}`).replaceAll(/\W/g, "_");
 }

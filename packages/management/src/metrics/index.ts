@@ -24,6 +24,12 @@ const REGISTERED = new WeakMap<Registry, RegisteredMetrics>();
 /**
  * Adds the metrics of a node to a registry of `prom-client`, until the system ends. Several nodes of one process, and
  * several calls for one node, can share a registry.
+ *
+ * Labels name actor classes, methods, types of entities, singletons with alarms, stores and jobs. They name no other
+ * actors, leases or topics. Beyond 200 methods, or 100 classes, types or stores, the rest counts as `other`. A node
+ * reports up to 100 jobs, and prefers jobs with problems.
+ *
+ * Opening a stream counts as one call. If the stream fails later, the failure counts as a second call.
  */
 export function clusterMetrics(system: ClusterSystem, options: MetricsOptions = {}): ClusterMetrics {
   requireSameVersion("@rollcall/management", system);

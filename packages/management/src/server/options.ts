@@ -73,6 +73,12 @@ export interface ManagementOptions {
   /**
    * The port at which Prometheus reaches this node's management, for `GET /targets`. Default: the port of
    * `managementServer`; for a handler, the port of the node that Prometheus asks.
+   *
+   * Set it on each node if their handlers have different ports. The target of a handler has the path of the request.
+   * Members without the management are left out. `/targets?port=9100` lists all members with that port, and no path.
+   *
+   * For relabelling, a target has the labels `__meta_rollcall_system`, `_address`, `_status`, `_zone`, `_version` and
+   * `_roles`. The roles have the form `,api,worker,`.
    */
   readonly advertisedPort?: number | undefined;
   /**
