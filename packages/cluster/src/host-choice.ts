@@ -1,6 +1,13 @@
 import { describeValue, isHost, type OptionRule } from "@rollcall/core";
 
-/** Which of this machine's addresses `settings.node.host` may become. Conditions can be combined. */
+/**
+ * Which of this machine's addresses `settings.node.host` may become. Conditions can be combined.
+ *
+ * The node chooses once. It skips link-local IPv6 addresses, and on Linux also temporary IPv6 addresses. Loopback,
+ * local bridges and `169.254.0.0/16` count only if `subnet` or `interface` has no other address. With a `bindHost` of
+ * `0.0.0.0`, only IPv4 counts. A floating IP gives way to the first address of its subnet, unless only the floating IP
+ * is listed. If a discovery supplies a mapped host that the machine does not have, the node listens on all addresses.
+ */
 export interface HostChoice {
   /** A network such as `10.0.0.0/16` or `fdaa::/16`, or several. */
   readonly subnet?: string | readonly string[] | undefined;

@@ -16,6 +16,13 @@ const isIPv4: Preference = ({ address }) => !address.includes(":");
 /**
  * Chooses among candidates that no clue tells apart. Beyond the local network, a tunnel or a second network may be the
  * one that connects the nodes, so the result can be undefined.
+ *
+ * - A host-only network, as of VirtualBox, VMware or WSL, always gives way.
+ * - A VPN gives way with mDNS. It also gives way to a private LAN if the registry is on loopback.
+ * - Of Wi-Fi and Ethernet in one subnet, the interface with the default route wins, or else Ethernet.
+ * - Only mDNS chooses among several networks, and it prefers a private network.
+ *
+ * A node whose backend is on loopback does not use these rules. It listens on loopback, and warns.
  */
 export async function breakTie(
   equal: readonly LocalAddress[],
