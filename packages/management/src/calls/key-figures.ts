@@ -9,7 +9,12 @@ const MAX_TYPES = 50;
 const LISTS = ["busiest", "slowest", "largest", "failing"] as const;
 type List = (typeof LISTS)[number];
 
-/** The keys that stand out on one node. */
+/**
+ * The keys that stand out on one node.
+ *
+ * The longest calls count from 1 ms on, and the sizes only for loaded entities. The servers count the calls of clients,
+ * so the lists lack calls that have reached no server.
+ */
 export function ownKeys(calls: CallRecorder, types: ReadonlyMap<string, OperatedType>): TypeKeys[] {
   const parts: TypeKeys[] = [];
   const add = (list: List, entries: readonly (readonly [name: string, value: number])[], method?: string) => {

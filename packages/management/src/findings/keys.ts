@@ -5,7 +5,12 @@ import { entitiesOf } from "./entities.js";
 import type { RelatedFinding } from "./outages.js";
 import { enumerate } from "./text.js";
 
-/** The keys of one type that have the same kind of trouble, on all members. */
+/**
+ * The keys of one type that have the same kind of trouble, on all members.
+ *
+ * After a move, an alarm that throws is named again at its next attempt. If an alarm has crashed all nodes, it is named
+ * once a call has started its entity.
+ */
 export interface TroubledKeys {
   readonly type: string;
   readonly kind: TroubledKey["kind"];
