@@ -1,7 +1,18 @@
 import { fileError, secretText } from "@rollcall/core";
 import { invalidSetting } from "./cluster-error.js";
 
-/** One secret, or several accepted ones, of which a node uses the first to prove itself. Each may be in a file. */
+/**
+ * One secret, or several accepted ones, of which a node uses the first to prove itself. Each may be in a file.
+ *
+ * A list has up to eight secrets. A file is read when the node starts.
+ *
+ * With a backend, `ROLLCALL_SECRET` and the file in `ROLLCALL_SECRET_FILE` can list secrets, separated by commas or
+ * lines. An empty variable counts as missing. Spaces and quotes around a secret do not count. If a part is too short
+ * for a secret, the whole value is one secret. A placeholder that was not expanded is easy to guess, so the node warns.
+ *
+ * Without a backend, assign `process.env.ROLLCALL_SECRET?.split(",") ?? []`. If the variable is missing, the node then
+ * refuses to start.
+ */
 export type Secret = OneSecret | readonly OneSecret[];
 
 type OneSecret = string | Uint8Array | SecretFile;
