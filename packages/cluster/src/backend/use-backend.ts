@@ -67,7 +67,12 @@ export interface UsedBackend extends AsyncDisposable {
   readonly mayUseLoopback: boolean;
 }
 
-/** Opens a backend, and fills the settings that the program has not set. */
+/**
+ * Opens a backend, and fills the settings that the program has not set.
+ *
+ * `node.host` becomes `auto`, but stays `127.0.0.1` with SQLite. If the server is on loopback, the node waits only 2 s
+ * for an address, so that a laptop without a network starts quickly. The node then uses `127.0.0.1`, and warns.
+ */
 export async function useBackend(
   backend: Backend,
   system: string,
