@@ -23,9 +23,15 @@ export interface SimulatedClusterOptions
   /**
    * Whether nodes announce themselves in {@link SimulatedCluster.registry} and discover each other there. Default
    * false.
+   *
+   * With neither this option nor `backend`, connect the nodes with `cluster.join`.
    */
   readonly discovery?: boolean;
-  /** Whether {@link SimulatedCluster.leases} is the `settings.lease` of every node. Default false. */
+  /**
+   * Whether {@link SimulatedCluster.leases} is the `settings.lease` of every node. Default false.
+   *
+   * `leaseMajority` needs this option or `backend`.
+   */
   readonly leases?: boolean;
   /**
    * Whether the registry, the leases and the store of the simulation are the `settings.backend` of every node, in place of
@@ -44,7 +50,11 @@ export class SimulatedCluster implements AsyncDisposable {
   readonly network: SimulatedNetwork;
   readonly registry: SimulatedRegistry;
   readonly leases: SimulatedLeases;
-  /** The database behind {@link storeOf}. */
+  /**
+   * The database behind {@link storeOf}.
+   *
+   * It also supports lists, idempotency keys and sends. Advance the clock to let a send arrive.
+   */
   readonly store: SimulatedStore;
   readonly random: Random;
   /** Every node that was ever started, in order. */

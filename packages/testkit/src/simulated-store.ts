@@ -81,7 +81,7 @@ export class SimulatedStore {
     this.#stalled ??= Promise.withResolvers();
   }
 
-  /** Drops the requests of the nodes on these hosts, until the next call. */
+  /** Drops the requests of the nodes on these hosts, until the next call. The requests time out. */
   cutOff(hosts: Iterable<string>): void {
     this.#cutOff.clear();
     for (const host of hosts) this.#cutOff.add(host);

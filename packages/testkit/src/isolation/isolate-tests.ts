@@ -8,6 +8,15 @@ import { IsolatedTest } from "./isolated-test.js";
  * that this test worker starts from now on, except simulated nodes. The nodes get a system name of their own and free
  * ports on loopback. They keep discovery and leases in memory, and use the store of their backend.
  *
+ * - It works with every backend, and with the node of the NestJS module. Without it, test files that share a database
+ *   form one cluster, and a node with a backend warns of that.
+ * - The system name gets a suffix, such as `shop.test-…`, which separates the stored data.
+ * - A child process cannot join the test's cluster.
+ * - After a test, `gracefulShutdown` closes its servers, and does not end the process.
+ * - Only the data of `store: true` is deleted. A store that you pass yourself keeps the separate data of each test.
+ * - If you give the backend your own `pool` or `client`, keep it open until the data is deleted.
+ * - After a killed run, the next run starts at once. Later runs delete the killed run's data when it is a day old.
+ *
  * @returns the function that ends a test. It shuts down the test's nodes and deletes their records, and rejects if the
  * database fails. Nodes that start later form a new cluster without data
  */
