@@ -53,6 +53,9 @@ const RESERVED_EVENTS = ["connect", "connect_error", "disconnect", "disconnectin
  * `cluster.joined()` and before `system.shutdown()` reaches the servers of all members. What an actor with a storage
  * sends waits for its commit.
  *
+ * An emitter gets no responses. For acknowledgements and `fetchSockets()`, use `rollcallAdapter` with a server that has
+ * no port: `new Server()`.
+ *
  * @throws DiscoveryError `INVALID_OPTION`
  */
 export function rollcallEmitter<Events extends EmitterEvents<Events> = Record<string, (...args: unknown[]) => void>>(

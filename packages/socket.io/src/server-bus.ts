@@ -24,7 +24,11 @@ export const serverBusOf = defineExtension({
   start: (extension, system) => new ServerBus(extension, actorsOf(system)),
 });
 
-/** Connects the Socket.IO servers of this node with those of other nodes, and with each other. */
+/**
+ * Connects the Socket.IO servers of this node with those of other nodes, and with each other.
+ *
+ * Each event is encoded once, and sent to each node once.
+ */
 export class ServerBus {
   readonly requests: Requests;
   /** Reports that a callback of the program has failed. */
