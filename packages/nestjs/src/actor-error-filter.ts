@@ -20,6 +20,8 @@ const PASSING: ReadonlySet<ActorErrorCode> = new Set([
 /**
  * Responds to a failed call with 503 if its method has not begun, and with 504 if its outcome is unknown. Faults of the
  * program stay 500. The message of the error goes to the log, not to the client. Provide it as `APP_FILTER`, or name it in `@UseFilters`.
+ *
+ * The body of a 503 or 504 has the `code` of the error.
  */
 export class ActorErrorFilter extends BaseExceptionFilter<unknown> {
   override catch(error: ActorError, host: ArgumentsHost): void {

@@ -14,6 +14,18 @@ const MIN_GRACE_MS = 500;
  * for the load balancer, lets the handlers of routes, microservices and gateways end, leaves the cluster, and only then
  * runs Nest's shutdown hooks. `app.close()` does the same from then on. Call it before `app.listen()`.
  *
+ * - After a signal during the start, the start finishes first. If you catch a failed start, call
+ *   `await closeFailedStart()`, or the node stays in the cluster.
+ * - The shutdown also waits for handlers whose client has gone.
+ * - The exit code is 1 if the node was downed or something was cut.
+ * - `enableShutdownHooks()` may stay on. Only with it do hooks get the name of the signal.
+ * - Without this function, `app.close()` waits only for HTTP requests and `waitUntil`, and the process of a downed node
+ *   continues.
+ *
+ * nginx does not check readiness, and avoids a server for 10 s after a refused request. Set `max_fails=0`, or wait 10 s
+ * after each restart. A connection that arrives within about 0.1 ms of the close is reset, and nginx does not repeat a
+ * `POST` then. To rule that out, mark the server `down` and reload nginx first.
+ *
  * @param app or the promise of `NestFactory`, so that a signal during the creation is handled too
  * @throws ClusterError `INVALID_SETTING` if it is called twice or too late. `listen()` throws it for invalid options
  */

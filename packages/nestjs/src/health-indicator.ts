@@ -8,7 +8,13 @@ export type RollcallHealth = {
   readonly situation: string;
 };
 
-/** A readiness check for `@nestjs/terminus`. `RollcallModule` provides it. */
+/**
+ * A readiness check for `@nestjs/terminus`. `RollcallModule` provides it.
+ *
+ * Rollcall does not see the other indicators of Terminus. To keep work from a release that fails them, pass the method
+ * of your route to `managementServer` before `listen()`:
+ * `{ ready: { terminus: () => app.get(HealthController).ready() } }`.
+ */
 export class RollcallHealthIndicator {
   readonly #system: ClusterSystem;
   readonly #mustThrow: boolean;

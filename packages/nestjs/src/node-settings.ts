@@ -17,11 +17,18 @@ export interface RollcallOptions {
   /**
    * For development and tests: the node forms a cluster alone, on a free port of 127.0.0.1 and without a
    * registry, whatever `configure` sets. Its leases are in memory. Local calls copy their values, and a shutdown waits for no load balancer. Default false.
+   *
+   * Each such process has its own entities.
    */
   readonly singleProcess?: boolean | undefined;
-  /** Subclasses of `HttpException` that keep their class and their fields on other nodes. Default: none. */
+  /**
+   * Subclasses of `HttpException` that keep their class and their fields on other nodes. Default: none.
+   *
+   * Nest's own exceptions always keep their class. An exception of an unlisted class arrives as its nearest known
+   * superclass, with its `name` and its fields of primitive types. The `cause` always stays on the actor's node.
+   */
   readonly exceptions?: readonly HttpExceptionClass[] | undefined;
-  /** The lowest level that goes to Nest's logger. Default `warn`. */
+  /** The lowest level that goes to Nest's logger, with the context `Rollcall`. Default `warn`. */
   readonly logLevel?: (typeof LEVELS)[number] | undefined;
 }
 

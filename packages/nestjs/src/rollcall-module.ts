@@ -18,6 +18,14 @@ let roots = 0;
 /**
  * Starts a node with the application, and leaves the cluster with it. Import it once. All modules can then inject
  * `ClusterSystem`, `RollcallHealthIndicator` and `RollcallShutdown`.
+ *
+ * Actors get their providers by these rules:
+ *
+ * - A request-scoped provider fails the start with `INVALID_ACTOR`.
+ * - All actors of a class share one instance of a transient provider.
+ * - Lazy modules cannot provide entities or singletons.
+ * - An entity and a service can inject each other without `forwardRef`. In the service's file, import the entity with
+ *   `import type`.
  */
 // biome-ignore lint/complexity/noStaticOnlyClass: Nest identifies a module by its class
 export class RollcallModule {

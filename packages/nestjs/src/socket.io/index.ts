@@ -12,6 +12,9 @@ import { Lifecycle } from "../lifecycle.js";
 /**
  * Connects the gateways of all processes: `app.useWebSocketAdapter(new RollcallIoAdapter(app))`. A shutdown disconnects
  * their clients before the node leaves.
+ *
+ * The options are those of `rollcallAdapter`. A gateway with its own `port` or `path` appends them to the adapter's
+ * `name`, as in `3001/admin`. An emitter needs that name. Such a port has to be the same in all processes.
  */
 export class RollcallIoAdapter extends IoAdapter {
   readonly #app: INestApplicationContext;
