@@ -35,7 +35,7 @@ describe.each([
   ["actors/lifecycle", []],
   ["actors/pools", [["750"]], [["Hello, you"]]],
   ["actors/singletons", [], []],
-  ["advanced/without-a-backend", [["lobby opens here"], ["Hello"]]],
+  ["discovery/without-a-backend", [["lobby opens here"], ["Hello"]]],
   ["actors/moves", []],
 ])("the programs on the page %s", (page, ...expected) => {
   const programs = programsOf(page);

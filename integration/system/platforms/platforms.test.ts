@@ -33,7 +33,7 @@ function read(page: string): string {
 
 /** The program with or without a backend, and what the page of a platform adds. */
 function programOf({ database, marker = "", page }: Layout): string {
-  const [withBackend = "", withoutBackend] = ["platforms", "../advanced/without-a-backend"].map(
+  const [withBackend = "", withoutBackend] = ["platforms", "../discovery/without-a-backend"].map(
     (name) => examplesIn(read(name))[0]?.code,
   );
   if (!database) return `${examplesIn(read(page)).find(({ code }) => code.includes(marker))?.code}\n${withoutBackend}`;

@@ -103,6 +103,10 @@ export interface EntitySpec<Class extends ActorClass>
   /**
    * How long this node waits as a spare if the other hosts have another `settings.node.version`, in milliseconds. The
    * node then takes the share that `capacity` gives it. Set it to 0 on a canary. Default 600,000.
+   *
+   * While two versions own keys, every new host begins as a spare, even a host that an autoscaler adds. A host without
+   * a version is never a spare, and makes no other host a spare. If a type has only a few workers, a small share can
+   * round down to no worker.
    */
   readonly spareMs?: number | undefined;
   /**

@@ -25,6 +25,9 @@ interface DrainedGroup {
 /**
  * Lets the tasks of a node end before the node begins to leave. The node is an ordinary member meanwhile, so the tasks
  * can use the whole cluster, and no other node waits for a leave.
+ *
+ * The shards of a type with tasks move early, but a shard that still runs a task stays. A further task of that shard
+ * begins at once, unless tasks of the type have taken longer than the remaining time. It then waits for the next owner.
  */
 export class TaskDrain {
   readonly groups = new Set<DrainedGroup>();

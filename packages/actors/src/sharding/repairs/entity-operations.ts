@@ -27,6 +27,7 @@ export interface EntityOperations {
 export interface SendOperations {
   /**
    * Deletes the send without `onSendFailed`. An earlier attempt of a pending send may take effect, or may have done so.
+   * If it was the last pending send to a receiver, about 50 bytes can stay in the receiver's record.
    */
   dropSend(key: string, id: string, options?: RepairOptions): Promise<boolean>;
   /**

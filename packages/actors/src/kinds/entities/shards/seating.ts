@@ -42,6 +42,11 @@ export function seatOfAddress(address: string): number {
  *
  * Every node assigns a vacant seat at once, from its own memory, and the successor then advertises it. The memory
  * expires, so the result depends on the tags alone after {@link VACANCY_MS}, and is then the same on all nodes.
+ *
+ * - If an old host stops before a new host starts, or if the cluster shrinks, no spare exists. The keys of that host
+ *   then spread over all hosts, and can move again.
+ * - If the cluster grows, the remaining spares take their shares when the last old host has gone.
+ * - After a rollback half way, only the keys that have reached the new version move again.
  */
 export class Seating {
   readonly #selfId: string;
