@@ -64,10 +64,10 @@ export interface ClusterSettings extends MembershipSettings {
   backend?: Backend | undefined;
   /**
    * With a backend: what a node does with its singletons, entities and jobs when it has not reached the backend's server
-   * for 7 s, although all members respond. With `suspend`, it stops them until the server is back, so they never run
-   * beside those of a replacement. With `continue`, they outlast any outage of the server, but they can run twice if the
-   * whole cluster is cut off and replaced. Default `auto`: `suspend` while all members run on one machine, and
-   * `continue` otherwise.
+   * for a few seconds, although all members respond. With `suspend`, it stops them until the server is back, so they
+   * never run beside those of a replacement. With `continue`, they outlast any outage of the server, but they can run
+   * twice if the whole cluster is cut off and replaced. Default `auto`: `suspend` while all members run on one machine,
+   * and `continue` otherwise.
    */
   withoutRegistry?: "auto" | "suspend" | "continue" | undefined;
   /**

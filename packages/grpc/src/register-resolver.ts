@@ -35,6 +35,8 @@ const registered = new WeakMap<object, Map<string, Service>>();
  * - Let a pending `client.waitForReady()` finish before `close()`. grpc-js revives a closed channel for it, and on a
  *   channel older than 27 minutes the resolver cannot tell that from the end of an idle period.
  *
+ * All channels of a name share one subscription. By default, a channel is idle after 30 minutes without a call.
+ *
  * @param grpc the copy of `@grpc/grpc-js` that the clients use
  * @param services a discovery for each name. With TLS, the certificates of the servers must have this name
  * @returns disposing it removes the names. Connected channels keep their discovery until they are idle or closed

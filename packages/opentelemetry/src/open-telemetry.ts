@@ -34,6 +34,9 @@ export interface OpenTelemetryOptions {
  *
  * The sampler decides where a trace begins, and its decision travels with the call. Errors of the SDK go to its `diag`
  * logger, and affect no call.
+ *
+ * The global propagator writes the trace into the context of a call: by default `traceparent`, `tracestate` and
+ * `baggage`.
  */
 export function openTelemetry({ tracerProvider }: OpenTelemetryOptions = {}): CallInterceptor {
   const tracer = (tracerProvider ?? trace).getTracer("@rollcall/opentelemetry");

@@ -68,12 +68,16 @@ export interface ExtensionContext {
    * Sends a copy of a message. Await the result to go no faster than the peer. A message to an awaited member is
    * kept until the member has responded.
    *
+   * Up to 256 MiB can wait for a peer, and 128 MiB for an awaited member.
+   *
    * @returns true when there is room for more; false if the member is gone or no peer, or the system has stopped. Never rejects
    * @throws ActorError `NOT_SENDABLE`, `TOO_LARGE`, or `CONGESTED` if too much waits for the peer. Nothing was sent then
    */
   send(to: ExtensionMember, message: unknown): Promise<boolean>;
   /**
    * Like {@link send} to all peers and awaited members. Resolves when all have room.
+   *
+   * The message reaches no node that joins later.
    *
    * @throws as {@link send}. Nothing was sent to any peer then
    */

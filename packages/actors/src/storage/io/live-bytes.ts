@@ -76,6 +76,9 @@ interface Entry {
  * Types with neither a store nor the option `maxLive` share another 1/8 of the heap. Each of their entities counts as 1
  * kB, or as 2 kB if it has `onAlarm`. At that limit, the type that takes most passivates its idle entities. The alarms
  * of such types, and the states that `onPassivate` returns, stay in memory and are not counted.
+ *
+ * In the estimate of a stored entity, an alarm counts as 150 bytes. A string counts as a byte for each character, or as
+ * two if it has a character beyond Latin-1. An object or an array counts as about 50 bytes, and 8 for each member.
  */
 export class LiveBytes {
   bytes = 0;

@@ -36,6 +36,8 @@ export interface ReceiptRules extends IndexRules {
  * - The order of an object's fields does not matter when the arguments are compared.
  * - If the first call has thrown after an early commit, a repetition gets the same error. If a crash has interrupted
  *   the first call after an early commit, a repetition fails with `NOT_CONFIRMED`.
+ *
+ * A running actor keeps 8 bytes for each of its latest receipts, and at most 0.5 MB.
  */
 export class Receipts {
   readonly #gate: OutputGate;

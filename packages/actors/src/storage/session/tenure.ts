@@ -36,6 +36,8 @@ export interface TenureContext {
  * While a renewal is late, calls and outputs wait for up to 90 % of `settings.actors.callTimeoutMs`. Then a call that
  * has not begun fails with `STORE_UNAVAILABLE`, and a call whose method has run fails with `NOT_CONFIRMED`. A node that
  * can renew its tenure keeps its keys, even if its other requests fail.
+ *
+ * When a crashed node is down, the other hosts remove its record.
  */
 export class Tenure {
   term: Term | undefined;
