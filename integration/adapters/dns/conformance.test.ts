@@ -6,7 +6,9 @@ import { runner } from "../../../packages/conformance/test/support/vitest-runner
 import { nameServers } from "./name-servers.ts";
 import { addressRecord, serviceRecord, silence, ZONE, type ZoneRecord } from "./zone-server.ts";
 
-const POLLING = { minPollMs: 100, maxPollMs: 100, retransmitMs: 300 } as const;
+/** A listing of 100 instances takes 200 queries. On a busy machine, the default timeout would measure the processor. */
+const TIMEOUT_MS = 10_000;
+const POLLING = { minPollMs: 100, maxPollMs: 100, retransmitMs: 300, timeoutMs: TIMEOUT_MS } as const;
 let places = 0;
 
 for (const { name, start } of nameServers) {
