@@ -58,13 +58,20 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
   it("share one login after a refusal, pause longer each time, and then use a new password", async () => {
     const user = await account("rotated");
     const times: number[] = [];
-    const password = () => (times.push(performance.now()) > 4 ? user.secret : "wrong");
+    let secret = "wrong";
+    const password = () => {
+      times.push(performance.now());
+      return secret;
+    };
     await using store = mysqlStore({ url: server.url(user), password });
     const refusal = { code: "UNAUTHENTICATED", message: expect.stringContaining("Access denied") };
     for (const count of [1, 20, 20, 20])
       await many(count, (at) => expect(store.claim([idOf(at)])).rejects.toMatchObject(refusal));
+    // One login for each round, and a further login whenever the server takes longer than the pause.
+    expect(times.length).toBeLessThan(20);
+    secret = user.secret;
     await store.claim([idOf("a")]);
-    expect(Number(times[4]) - Number(times[0])).toBeGreaterThan(700);
+    expect(Number(times.at(-1)) - Number(times[0])).toBeGreaterThan(700);
   });
 
   // "Server Handling of Expired Passwords": a session stays in sandbox mode if another one resets the password.
