@@ -99,11 +99,8 @@ const checks = part(
 const simulations = part(
   "simulations",
   simulation("simulation", "--seeds 300"),
-  simulation("small clusters", "--seeds 1000 --nodes 2-5 --steps 8"),
   simulation("sides", "--sides --seeds 200 --nodes 2-14"),
-  simulation("large sides", "--sides --seeds 12 --nodes 15-200"),
   simulation("outages", "--outages --seeds 200 --nodes 1-14"),
-  simulation("large outages", "--outages --seeds 4 --nodes 15-200"),
   simulation("planned moves", "--planned --seeds 200"),
   simulation("misbehaving programs", "--misbehaving --seeds 24 --twice 24"),
   simulation("stored actors", "--stored --seeds 16 --twice 16"),
@@ -121,6 +118,9 @@ const nightlySteps = [
   ...part(
     "simulations",
     { name: "fuzzing", command: run("fuzz", "--", "--seconds", "5") },
+    simulation("small clusters", "--seeds 1000 --nodes 2-5 --steps 8"),
+    simulation("large sides", "--sides --seeds 12 --nodes 15-200"),
+    simulation("large outages", "--outages --seeds 4 --nodes 15-200"),
     simulation("all shards", "--seeds 60 --shards 1024"),
     simulation("more stored actors", "--stored --seeds 17-200"),
     simulation("more transfers", "--transfers --seeds 9-48"),
