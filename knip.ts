@@ -6,7 +6,7 @@ const namesIn = (folder: string, field: "dependencies" | "devDependencies") =>
 
 export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
-  // `check:dependencies` checks those of the sources. Tests may use all that is installed.
+  // `check-dependencies.ts` checks those of the sources. Tests may use all that is installed.
   ignoreDependencies: [
     "@rollcall/.+",
     "msgpackr",
@@ -37,7 +37,7 @@ export default {
         "docs/{*.ts,.vitepress/config.ts,.vitepress/theme/index.ts}",
         "integration/**/*.test.ts",
         "integration/harness/servers/{fetch,for-demo,reporter}.ts",
-        "integration/packaging/{vitest.config,global-setup}.ts",
+        "integration/packaging/global-setup.ts",
         "integration/bench/*.ts",
         "integration/tools/*/main.ts",
         "integration/tools/fuzz/{targets,toys}/*.ts",

@@ -1,46 +1,23 @@
 import { availableParallelism } from "node:os";
 import { transform } from "esbuild";
-import { defineConfig, type TestProjectConfiguration } from "vitest/config";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { constantImports } from "./scripts/lib/constant-imports.ts";
 import { results } from "./scripts/lib/results-reporter.ts";
 import { WITHOUT_VARIABLE } from "./scripts/lib/server-report.ts";
 import {
-  CLUSTER_TEST,
-  DOCS_TESTS,
-  LEFT_TO_NIGHTLY,
-  LONE_TESTS,
-  PACKED_TESTS,
-  RELEASED_TESTS,
+  GROUP_NAMES,
+  GROUP_VARIABLE,
+  GROUPS,
+  type Group,
+  groupOf,
+  isIn,
+  MUTANT_TESTS,
+  NIGHTLY_TESTS,
   SCAFFOLDED_TESTS,
-  SIMULATION_TESTS,
-  SLOW_TESTS,
-  SUITE_TESTS,
-  TOOLING_TESTS,
+  WITHOUT_NIGHTLY_VARIABLE,
 } from "./scripts/lib/test-groups.ts";
 import { TestOrder } from "./scripts/lib/test-order.ts";
-import { entryPoints, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
-
-/**
- * Tests that leave nothing behind, and share a process and its modules. A file gets a process of its own if it mocks
- * a module, or looks at what the process keeps open, as conformance does.
- */
-const UNITS = [
-  "packages/!(conformance)/test/**/!(*.mocked).test.ts",
-  "adapters/*/test/**/!(conformance|*.mocked).test.ts",
-];
-/** The units that run with the actors loaded. */
-const ACTOR_UNITS = [
-  "packages/{actors,management,opentelemetry,schedule,socket.io,topics}/test/**/!(*.mocked).test.ts",
-  "packages/cli/test/store/**/!(*.mocked).test.ts",
-];
-const NOT_HERE = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS, PACKED_TESTS];
-const LEFT_OUT = [...NOT_HERE, ...LEFT_TO_NIGHTLY];
-/** More than there are processors, as many tests wait for time to pass, or for processes that they have started. */
-const WORKERS = availableParallelism() + 3;
-/** The conformance suites in `npm test` wait for up to a minute each. With fewer workers, the processors would be idle. */
-const QUICK_WORKERS = WORKERS + 3;
-/** Each of these tests starts several processes, and another project runs at the same time. */
-const SYSTEM_WORKERS = Math.min(Math.ceil(availableParallelism() / 2), 4);
+import { entryPoints, filesOf, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
 
 // Tests start hundreds of processes, which would each strip the types of the same files and compile them.
 process.env.NODE_COMPILE_CACHE ??= `${REPOSITORY}/node_modules/.cache/compiled`;
@@ -65,19 +42,78 @@ const BUILD_FIRST = `${REPOSITORY}/scripts/lib/build-first.ts`;
 /** Simulated clusters end with their test. With a large young generation, most of their objects are never copied. */
 const FOR_SIMULATIONS = ["--min-semi-space-size=64", "--initial-old-space-size=512", "--single-threaded-gc"];
 
-/** A project of tests in `integration/` that need only Node.js. */
-const withProcesses = (name: string, include: string, exclude: readonly string[] = []): TestProjectConfiguration => ({
-  extends: true,
-  ...ON_BUILD,
-  test: {
-    name,
-    globalSetup: BUILD_FIRST,
-    include: [include],
-    exclude: [...NOT_HERE, ...SLOW_TESTS, ...exclude],
-    env: { [WITHOUT_VARIABLE]: "1" },
-    maxWorkers: name.startsWith("quick") ? QUICK_WORKERS : WORKERS,
+/** Starting a process for each file would take half of the time. */
+const SHARED_PROCESS = { execArgv: FOR_SIMULATIONS, isolate: false, unstubEnvs: true };
+
+/** The scripts run one group at a time. Without a group, vitest runs any file that its arguments name. */
+const groupName = GROUP_NAMES.find((name) => name === process.env[GROUP_VARIABLE]);
+const group: Group | undefined = groupName && GROUPS[groupName];
+const workers = group?.workers ?? availableParallelism();
+/** Ends a test that hangs. CI gives the simulations a low priority, so they can stand still for minutes. */
+const timeoutMs = groupName === "simulations" ? 900_000 : 120_000;
+
+/** A project says how its tests are loaded, and not when they run. A file belongs to the first project that matches it. */
+const PROJECTS = [
+  {
+    test: {
+      name: "packaging",
+      include: ["integration/packaging/**/*.test.ts"],
+      globalSetup: [BUILD_FIRST, `${REPOSITORY}/integration/packaging/global-setup.ts`],
+      maxConcurrency: 2,
+      testTimeout: 300_000,
+      hookTimeout: 300_000,
+    },
   },
-});
+  {
+    // A file gets its own process if it mocks a module, or looks at what the process keeps open, as conformance does.
+    ...ON_SOURCES,
+    test: {
+      name: "isolated",
+      include: [
+        "**/*.mocked.test.ts",
+        "adapters/*/test/**/conformance.*",
+        "packages/{conformance,create-discovery/template}/test/**/*.test.ts",
+        MUTANT_TESTS,
+      ],
+      execArgv: groupName === "simulations" ? FOR_SIMULATIONS : [],
+    },
+  },
+  {
+    ...ON_BUILD,
+    test: { name: "integration", include: ["integration/**/*.test.ts"], globalSetup: BUILD_FIRST },
+  },
+  {
+    ...ON_SOURCES,
+    test: {
+      name: "actors",
+      include: [
+        "packages/{actors,management,opentelemetry,schedule,socket.io,topics}/test/**/*.test.ts",
+        "packages/cli/test/store/**/*.test.ts",
+      ],
+      ...SHARED_PROCESS,
+      setupFiles: [`${REPOSITORY}/packages/actors/test/support/with-actors.ts`],
+      sequence: { groupOrder: 1 },
+      // These tests rarely wait, and each further process has to optimise the same code again.
+      maxWorkers: Math.min(workers, availableParallelism()),
+    },
+  },
+  {
+    ...ON_SOURCES,
+    test: {
+      name: "units",
+      include: ["**/*.test.ts"],
+      ...SHARED_PROCESS,
+      setupFiles: [`${REPOSITORY}/scripts/lib/without-actors.ts`],
+    },
+  },
+] satisfies TestProjectInlineConfiguration[];
+
+const LEFT_OUT = [
+  "**/{node_modules,dist,.cache}/**",
+  SCAFFOLDED_TESTS,
+  ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : []),
+];
+const filesOfGroup = groupName && filesOf(REPOSITORY, "**/*.test.ts").filter((file) => groupOf(file) === groupName);
 
 export default defineConfig({
   plugins: [
@@ -91,11 +127,14 @@ export default defineConfig({
   ],
   test: {
     sequence: { sequencer: TestOrder },
-    // Against what never comes: on a crowded machine everything takes ten times as long as it does otherwise.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    maxWorkers: workers,
+    maxConcurrency: group?.usesServers ? 8 : 5,
+    // Some tests start vitest themselves, which must not inherit the group.
+    env: { [GROUP_VARIABLE]: "", [WITHOUT_VARIABLE]: group === undefined || group.usesServers ? "" : "1" },
+    testTimeout: timeoutMs,
+    hookTimeout: timeoutMs,
     expect: { poll: { timeout: 60_000 } },
-    // The second says at the end which real servers the tests ran against, and fails the run if a required one was not.
+    // The second says at the end which real servers the tests ran against.
     reporters: [
       `${REPOSITORY}/scripts/lib/progress-reporter.ts`,
       `${REPOSITORY}/integration/harness/servers/reporter.ts`,
@@ -109,125 +148,14 @@ export default defineConfig({
       reporter: ["text-summary", "html", "json"],
       reportOnFailure: true,
     },
-    // The first word of a name says which script runs the project: "quick" is `npm test`, "docs" is `test:docs`.
-    projects: [
-      withProcesses("quick-cluster", CLUSTER_TEST),
-      {
-        extends: true,
-        ...ON_SOURCES,
-        test: {
-          name: "quick-isolated",
-          include: ["**/*.test.ts"],
-          exclude: [...NOT_HERE, ...SLOW_TESTS, ...UNITS, "integration/**"],
-          env: { [WITHOUT_VARIABLE]: "1" },
-          maxWorkers: QUICK_WORKERS,
-        },
+    projects: PROJECTS.map(({ test, ...project }, index) => ({
+      extends: true,
+      ...project,
+      test: {
+        ...test,
+        include: filesOfGroup?.filter((file) => isIn(test.include, file)) ?? test.include,
+        exclude: [...LEFT_OUT, ...PROJECTS.slice(0, index).flatMap((earlier) => earlier.test.include)],
       },
-      {
-        extends: true,
-        ...ON_SOURCES,
-        test: {
-          name: "quick-units",
-          execArgv: FOR_SIMULATIONS,
-          include: UNITS,
-          exclude: [...SLOW_TESTS, ...ACTOR_UNITS],
-          env: { [WITHOUT_VARIABLE]: "1" },
-          maxWorkers: QUICK_WORKERS,
-          // Starting a process for each file would take half of the time.
-          isolate: false,
-          unstubEnvs: true,
-          setupFiles: [`${REPOSITORY}/scripts/lib/without-actors.ts`],
-        },
-      },
-      {
-        extends: true,
-        ...ON_SOURCES,
-        test: {
-          name: "quick-units-actors",
-          execArgv: FOR_SIMULATIONS,
-          include: ACTOR_UNITS,
-          exclude: SLOW_TESTS,
-          env: { [WITHOUT_VARIABLE]: "1" },
-          sequence: { groupOrder: 1 },
-          // These tests rarely wait, and each further process has to optimise the same code again.
-          maxWorkers: availableParallelism(),
-          isolate: false,
-          unstubEnvs: true,
-          setupFiles: [`${REPOSITORY}/packages/actors/test/support/with-actors.ts`],
-        },
-      },
-      withProcesses("integration", "integration/**/*.test.ts", [CLUSTER_TEST, DOCS_TESTS, TOOLING_TESTS]),
-      withProcesses("docs", DOCS_TESTS),
-      withProcesses("tooling", TOOLING_TESTS),
-      {
-        extends: true,
-        ...ON_BUILD,
-        test: {
-          name: "servers-adapters",
-          globalSetup: BUILD_FIRST,
-          include: [SUITE_TESTS],
-          exclude: [...LEFT_OUT, ...LONE_TESTS],
-          sequence: { groupOrder: 2 },
-          // Most of the time they wait for servers that are away.
-          maxWorkers: 3,
-          maxConcurrency: 8,
-        },
-      },
-      {
-        extends: true,
-        ...ON_BUILD,
-        test: {
-          name: "servers-system",
-          globalSetup: BUILD_FIRST,
-          include: SLOW_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS, ...SIMULATION_TESTS, ...RELEASED_TESTS, SUITE_TESTS],
-          sequence: { groupOrder: 3 },
-          maxWorkers: SYSTEM_WORKERS,
-          maxConcurrency: 8,
-        },
-      },
-      {
-        extends: true,
-        ...ON_BUILD,
-        test: {
-          name: "servers-released",
-          globalSetup: BUILD_FIRST,
-          include: RELEASED_TESTS,
-          exclude: [...LEFT_OUT, ...LONE_TESTS],
-          sequence: { groupOrder: 3 },
-          maxWorkers: SYSTEM_WORKERS,
-          maxConcurrency: 8,
-        },
-      },
-      {
-        extends: true,
-        ...ON_SOURCES,
-        test: {
-          name: "simulations",
-          globalSetup: BUILD_FIRST,
-          execArgv: FOR_SIMULATIONS,
-          include: SIMULATION_TESTS,
-          exclude: LEFT_OUT,
-          env: { [WITHOUT_VARIABLE]: "1" },
-          sequence: { groupOrder: 4 },
-          maxWorkers: availableParallelism(),
-          // CI gives these tests a low priority, so they can stand still for minutes.
-          testTimeout: 900_000,
-          hookTimeout: 900_000,
-        },
-      },
-      {
-        extends: true,
-        ...ON_BUILD,
-        test: {
-          name: "servers-alone",
-          globalSetup: BUILD_FIRST,
-          include: LONE_TESTS,
-          exclude: LEFT_OUT,
-          sequence: { groupOrder: 5 },
-          maxWorkers: 1,
-        },
-      },
-    ],
+    })),
   },
 });

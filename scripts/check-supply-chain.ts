@@ -1,5 +1,5 @@
 /**
- * `npm run check:supply-chain`: checks the dependencies. No dependency of a published package may have an install
+ * `npm run check -- supply-chain`: checks the dependencies. No dependency of a published package may have an install
  * script, and every package in the lock files has to be signed by its registry. If the signatures are not available,
  * the check is skipped. With ROLLCALL_REQUIRE=signatures, which the release sets, it fails instead.
  * npm checks only installed packages, so run `npm ci` in each project first.

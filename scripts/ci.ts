@@ -6,7 +6,8 @@ import { spawn } from "node:child_process";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import type { TestScript } from "./lib/chosen-tests.ts";
+import { LOCAL_CHECKS, ONLINE_CHECKS } from "./lib/checks.ts";
+import { testStep } from "./lib/chosen-tests.ts";
 import {
   clearResults,
   closingLine,
@@ -19,14 +20,15 @@ import {
 import { REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
 import { allPassed, BUILD, runSteps, type Step, type StepResult, summary } from "./lib/steps.ts";
 import { isIn, NIGHTLY_TESTS, SUITES, WITHOUT_NIGHTLY_VARIABLE } from "./lib/test-groups.ts";
-import { runAgain } from "./lib/unsteady.ts";
+import { runAgain, SERVERS_STEP } from "./lib/unsteady.ts";
 import { OTHER_PROJECTS, REPOSITORY } from "./lib/workspace.ts";
 
 const PARTS = ["checks", "simulations", "tests", "servers", "packages"] as const;
-/** The pieces of the part "servers", with their arguments for `test:servers`. */
+const SYSTEM = ["--released", "--system", "--alone"];
+/** The pieces of the part "servers", with their arguments for `test:slow`. */
 const PIECES = new Map([
-  ...Object.keys(SUITES).map((name): [string, string] => [name, `integration/adapters/${name}/`]),
-  ["system", "--without-suites"],
+  ...Object.keys(SUITES).map((name): [string, string[]] => [name, [`integration/adapters/${name}/`]]),
+  ["system", SYSTEM],
 ]);
 const HELP = `npm run ci -- [options]
 
@@ -60,7 +62,7 @@ process.env.GOMEMLIMIT ??= "3GiB";
 
 const run = (...command: string[]): Step["command"] => ["npm", "run", "--silent", ...command];
 
-const tests = (script: TestScript, ...args: string[]): Step => ({ name: script, command: run(script, ...args), env });
+const slowTests = (name: string, args: string[]): Step => ({ name, command: run("test:slow", "--", ...args), env });
 
 /** Benchmarks of the registries that this run requires. */
 const discoveryBenchmarks: Step[] = [
@@ -84,16 +86,9 @@ const simulation = (name: string, options: string): Step => ({
 // No result of the checks and the simulations depends on time, so they run while the tests wait.
 const checks = part(
   "checks",
-  { name: "lint", command: run("lint") },
-  { name: "dependencies", command: run("check:dependencies") },
-  { name: "types of tests", command: ["tsc", "-p", "."] },
-  { name: "types of integration tests", command: ["tsc", "-p", "integration"] },
-  { name: "unused code", command: run("check:unused") },
-  { name: "workflows", command: run("check:workflows") },
-  { name: "supply chain", command: run("check:supply-chain") },
-  { name: "bills of materials", command: run("sbom") },
-  { name: "examples", command: ["node", "scripts/check-examples.ts"] },
-  { name: "page on configuration", command: run("docs:reference", "--", "--check") },
+  ...LOCAL_CHECKS,
+  ...ONLINE_CHECKS,
+  { name: "bills of materials", command: ["node", "scripts/sbom.ts"] },
   { name: "documentation", command: run("docs:build") },
 );
 const simulations = part(
@@ -138,7 +133,7 @@ const nightlySteps = [
 
 clearResults(folder);
 clearResults(again);
-// Builds servers at low priority while the first steps run. `test:servers` waits for them.
+// Builds servers at low priority while the first steps run. `test:slow` waits for them.
 const fetch = join(REPOSITORY, "integration/harness/servers/fetch.ts");
 const fetching = only === undefined ? spawn(process.execPath, [fetch], { stdio: "ignore" }) : undefined;
 if (fetching?.pid !== undefined) setPriority(fetching.pid, constants.priority.PRIORITY_LOW);
@@ -147,11 +142,10 @@ const startedAt = performance.now();
 const results = await runSteps([BUILD]);
 if (allPassed(results)) {
   const simulated = runSimulations();
-  results.push(...(await runSteps(part("tests", tests("test")))));
+  results.push(...(await runSteps(part("tests", { name: "npm test", command: run("test"), env }))));
   // These tests only compute, so they fill the time in which the others wait.
-  const computed = runSteps(part("simulations", { ...tests("test:simulations"), givesWay: true }));
-  const withProcesses = part("tests", tests("test:integration"), tests("test:docs"), tests("test:tooling"));
-  results.push(...(await runSteps(withProcesses)));
+  const computed = runSteps(part("simulations", { ...testStep("simulations", [], env), givesWay: true }));
+  results.push(...(await runSteps(part("tests", testStep("processes", [], env)))));
   // Only now, so that the tests so far have shown that they need none of them.
   const installs = OTHER_PROJECTS.map(
     (project): Step => ({
@@ -162,9 +156,9 @@ if (allPassed(results)) {
   results.push(...(await runSteps(part("checks", ...installs))));
   const checked = runSteps(checks, only === undefined);
   const steps = await runSteps([
-    ...part("servers", tests("test:servers", ...(piece === undefined ? [] : ["--", piece]))),
+    ...part("servers", slowTests(SERVERS_STEP, piece ?? ["--adapters", ...SYSTEM])),
     // After the servers, because it needs Consul.
-    ...part("packages", { name: "packages", command: run("check:packages"), env }),
+    ...part("packages", slowTests("tests: packaging", ["--packaging"])),
   ]);
   // A processor is free now, so a second runner takes the simulations that still wait.
   const late = workers.length > 0 ? await runSimulations() : [];
@@ -180,7 +174,7 @@ fetching?.kill();
 
 // Tests whose server did not start may run once more, alone. They are reported even if they pass then.
 const judged = await runAgain(results, readRuns(folder), (files) => {
-  const command = ["vitest", "run", "--project=servers*", ...files] as const;
+  const command = ["vitest", "run", "--no-file-parallelism", ...files] as const;
   return runSteps([{ name: "unsteady tests, alone", command, env: { ...env, [RESULTS_VARIABLE]: again } }]);
 });
 results.splice(0, results.length, ...judged.results);

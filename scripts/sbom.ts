@@ -1,5 +1,5 @@
 /**
- * `npm run sbom`: writes the dependencies of each published package, with versions, licences and hashes, as CycloneDX
+ * `node scripts/sbom.ts`: writes the dependencies of each published package, with versions, licences and hashes, as CycloneDX
  * 1.5 to `.cache/sbom/<package>.cdx.json`. Reads only the lock file, and fails if a file does not match the schema.
  * The release attaches these files.
  */

@@ -37,11 +37,11 @@ jobs:
       - run: npm ci --ignore-scripts
       - run: npm ci --ignore-scripts --prefix docs
       - run: npm ci --ignore-scripts --prefix integration/toolchains
-      - run: npm run check:supply-chain
+      - run: node scripts/check-supply-chain.ts
         env:
           ROLLCALL_REQUIRE: signatures
       - run: npm run build
-      - run: npm run sbom
+      - run: node scripts/sbom.ts
       - name: Publish to npm's default registry
         run: |
           registry=$(npm config get registry)

@@ -1,49 +1,39 @@
-import { join } from "node:path";
 import { beforeAll, expect, it } from "vitest";
-import { type ChosenTests, chosenTests, otherScripts, TEST_SCRIPTS } from "../../scripts/lib/chosen-tests.ts";
-import {
-  CLUSTER_TEST,
-  isIn,
-  NIGHTLY_TESTS,
-  needBuild,
-  PACKED_TESTS,
-  SCAFFOLDED_TESTS,
-} from "../../scripts/lib/test-groups.ts";
-import { filesOf, REPOSITORY, readJson, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { type ChosenTests, chosenTests, hintAt } from "../../scripts/lib/chosen-tests.ts";
+import { isIn, NIGHTLY_TESTS, needBuild, SCAFFOLDED_TESTS } from "../../scripts/lib/test-groups.ts";
+import { filesOf, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 let all: ChosenTests;
 beforeAll(async () => {
   all = await chosenTests([]);
 });
 
-it("each test file belongs to exactly one script", () => {
+it("each test file belongs to exactly one script and one project", () => {
   // CI leaves out the nightly tests with a variable.
-  const isCounted = (file: string) => !isIn([PACKED_TESTS, SCAFFOLDED_TESTS, ...NIGHTLY_TESTS], file);
-  const chosen = Object.values(all.files).flat().filter(isCounted);
-  expect(chosen.sort()).toEqual(filesOf(REPOSITORY, "**/*.test.ts").filter(isCounted).sort());
+  const isCounted = (file: string) => !isIn([SCAFFOLDED_TESTS, ...NIGHTLY_TESTS], file);
+  const chosen = [...all.quick, ...all.slow].filter(isCounted);
+  expect(chosen.sort()).toEqual(filesOf(REPOSITORY, "**/*.test.ts").filter(isCounted));
 });
 
-it("each project of vitest has a script in package.json", () => {
-  const { scripts } = readJson<{ scripts: object }>(join(REPOSITORY, "package.json"));
-  expect(Object.keys(all.files).sort()).toEqual(Object.keys(TEST_SCRIPTS).sort());
-  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(Object.keys(TEST_SCRIPTS)));
+it("npm test runs exactly the tests of packages and adapters that are neither slow nor nightly", () => {
+  const files = filesOf(REPOSITORY, "{packages,adapters}/*/test/**/*.test.ts");
+  expect(all.quick.toSorted()).toEqual(files.filter((file) => !/\.(slow|nightly)\.test\.ts$/.test(file)));
 });
 
-it("npm test has tests of each package that has any, and one test of integration", () => {
-  const quick = all.files.test ?? [];
+it("npm test has tests of each package that has any", () => {
   const tested = workspacePackages().filter(
     ({ folder }) => filesOf(REPOSITORY, `${folder}/test/**/*.test.ts`).length > 0,
   );
-  expect(tested.filter(({ folder }) => !quick.some((file) => file.startsWith(`${folder}/`)))).toEqual([]);
-  expect(quick.filter((file) => file.startsWith("integration/"))).toEqual([CLUSTER_TEST]);
+  expect(tested.filter(({ folder }) => !all.quick.some((file) => file.startsWith(`${folder}/`)))).toEqual([]);
 });
 
 it("npm test builds for tests that start processes, and not for tests that run on the sources", () => {
-  expect([needBuild([CLUSTER_TEST]), needBuild(["packages/core/test/a.test.ts"])]).toEqual([true, false]);
+  expect(needBuild(["packages/cluster/test/processes.test.ts"])).toBe(true);
+  expect(needBuild(["packages/core/test/a.test.ts"])).toBe(false);
 });
 
-it("a script names the commands for the chosen tests that it leaves out", () => {
-  const chosen = { files: { test: ["a"], "test:simulations": ["b"] }, filters: ["packages/swim"] };
-  expect(otherScripts("test", chosen)).toMatch(/^.*\n {2}npm run test:simulations -- packages\/swim {2}long.*\n$/);
-  expect(otherScripts("test", { ...chosen, files: { test: ["a"] } })).toBe("");
+it("a script names the command for the chosen tests that it leaves out", () => {
+  const chosen = { quick: [], slow: ["a", "b"], filters: ["packages/swim"] };
+  expect(hintAt("slow", chosen)).toBe("To run 2 slow test files: npm run test:slow -- packages/swim\n");
+  expect(hintAt("quick", chosen)).toBe("");
 });

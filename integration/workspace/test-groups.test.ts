@@ -1,33 +1,25 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import {
-  isIn,
-  LONE_TESTS,
-  NIGHTLY_TESTS,
-  SIMULATION_TESTS,
-  SLOW_TESTS,
-  SUITES,
-  suiteOf,
-} from "../../scripts/lib/test-groups.ts";
+import { groupOf, SUITES, suiteOf } from "../../scripts/lib/test-groups.ts";
 import { compareTests } from "../../scripts/lib/test-order.ts";
 import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 it.each([
-  ["packages/a/test/b.test.ts", []],
-  ["packages/a/test/b.slow.test.ts", ["slow", "simulations"]],
-  ["packages/conformance/test/b.slow.test.ts", ["slow"]],
-  ["integration/adapters/etcd/b.test.ts", ["slow"]],
-  ["integration/b.nightly.test.ts", ["slow", "nightly"]],
-  ["integration/b.alone.nightly.test.ts", ["slow", "nightly", "alone"]],
-])("%s belongs to the groups %j", (file, expected) => {
-  const groups = Object.entries({
-    slow: SLOW_TESTS,
-    nightly: NIGHTLY_TESTS,
-    alone: LONE_TESTS,
-    simulations: SIMULATION_TESTS,
-  });
-  expect(groups.filter(([, group]) => isIn(group, file)).map(([name]) => name)).toEqual(expected);
+  ["packages/a/test/b.test.ts", "quick"],
+  ["adapters/a/test/b.mocked.test.ts", "quick"],
+  ["packages/a/test/b.slow.test.ts", "simulations"],
+  ["packages/conformance/test/b.slow.test.ts", "processes"],
+  ["adapters/a/test/b.slow.test.ts", "processes"],
+  ["integration/docs/b.test.ts", "processes"],
+  ["integration/docs/b.slow.test.ts", "system"],
+  ["integration/b.nightly.test.ts", "system"],
+  ["integration/adapters/etcd/b.test.ts", "adapters"],
+  ["integration/adapters/etcd/b.alone.nightly.test.ts", "alone"],
+  ["integration/released/b.nightly.test.ts", "released"],
+  ["integration/packaging/b.nightly.test.ts", "packaging"],
+])("%s belongs to the group %s", (file, expected) => {
+  expect(groupOf(file)).toBe(expected);
 });
 
 it("the suite of each server has tests, and a job in the workflow", () => {

@@ -18,7 +18,7 @@ const failedStep = (name: string, code = ONLY_TESTS_FAILED): StepResult => ({
 const noServer = (file: string): Failure => ({ file, name: "a test", message: "", isExcusable: true });
 const assertion = (file: string): Failure => ({ ...noServer(file), isExcusable: false });
 const runOf = (step: string, ...failures: Failure[]): TestRun => ({ step, files: [], passed: 0, skipped: 0, failures });
-const SERVERS = "test:servers";
+const SERVERS = "tests with servers";
 
 /** @param outcome of the second run */
 async function judge(steps: readonly StepResult[], runs: readonly TestRun[], outcome: "passed" | "failed" = "passed") {

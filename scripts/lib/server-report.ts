@@ -28,11 +28,11 @@ export interface Found {
  *
  * @param name in the format of `ROLLCALL_REQUIRE`
  * @param find rejects with the reason and advice if the server is not available
- * @throws Error if `ROLLCALL_REQUIRE` contains the missing server, and always outside `npm run test:servers`
+ * @throws Error if `ROLLCALL_REQUIRE` contains the missing server, and always in a group of tests without servers
  */
 export async function findServer<T extends Found>(name: string, find: () => Promise<T>): Promise<T | undefined> {
   if (process.env[WITHOUT_VARIABLE]) {
-    throw new Error(`Only npm run test:servers starts ${name}. End the name of this file with .slow.test.ts.`);
+    throw new Error(`This test may not start ${name}. Put it in integration/, and end its name with .slow.test.ts.`);
   }
   try {
     const found = await find();

@@ -1,7 +1,8 @@
 /**
- * The name or the folder of a test says to which group it belongs; see integration/README.md. Groups are glob
- * patterns, relative to the root.
+ * When a test runs: `npm test` runs each `x.test.ts` in `packages/` and `adapters/`, and `npm run test:slow` runs all other
+ * tests. Each group below is one run of vitest, with as many workers as its tests can bear.
  */
+import { availableParallelism } from "node:os";
 import { matchesGlob } from "node:path";
 
 /** The folders of `integration/adapters` whose tests need servers, and the servers that are fetched before them. */
@@ -19,61 +20,92 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
   redis: ["redis", "valkey"],
 };
 
-/** The tests of all {@link SUITES}. */
-export const SUITE_TESTS = `integration/adapters/{${Object.keys(SUITES).join(",")}}/**/*.test.ts`;
-
-/** Tests across releases. They take the place of the suites when those have ended. */
-export const RELEASED_TESTS = ["integration/released/**/*.test.ts"];
-
 /** Tests that take long and rarely fail. `npm run ci` leaves them to `npm run ci -- --nightly`. */
 export const NIGHTLY_TESTS = [
   "**/*.nightly.test.ts",
-  // Users get these files, so their names have no group.
+  // Users get these files, so their names have no suffix.
   "packages/create-discovery/template/**/*.test.ts",
 ];
 
-/** Tests that send requests at a fixed rate, or need a processor for long. Beside others, they fall behind. */
-export const LONE_TESTS = ["**/*.alone.test.ts", "**/*.alone.nightly.test.ts"];
-
-/** The tests of `npm run test:simulations`. They only compute, most of them in virtual time. */
-export const SIMULATION_TESTS = [
-  "packages/!(conformance)/test/**/*.{slow,nightly}.test.ts",
-  "integration/tools/simulate/{mutants,record-search}.slow.test.ts",
-];
-
-/** Tests that need a server, a network namespace, or much time. `npm run test:servers` runs all but the simulations. */
-export const SLOW_TESTS = [
-  "**/*.slow.test.ts",
-  ...NIGHTLY_TESTS,
-  ...LONE_TESTS,
-  SUITE_TESTS,
-  "integration/extensions/{management,prometheus}/**/*.test.ts",
-  ...RELEASED_TESTS,
-  "integration/system/{leases,platforms,record,rolling-restart,shutdown}/**/*.test.ts",
-];
-
-/** The real cluster of processes in `npm test`. */
-export const CLUSTER_TEST = "integration/system/failure/crashes.test.ts";
-
-/** The tests of `npm run test:docs`, unless they are slow. They run the programs of the pages. */
-export const DOCS_TESTS = "integration/docs/**/*.test.ts";
-
-/** The tests of `npm run test:tooling`, unless they are slow. They test the scripts, the harness and the tools. */
-export const TOOLING_TESTS = "integration/{harness,tools,workspace}/**/*.test.ts";
-
-/** The tests of `npm run check:packages`, which packs and installs the published packages. */
-export const PACKED_TESTS = "integration/packaging/**/*.test.ts";
-
-/** Tests that are complete only in a project that the scaffolder has made. One of {@link PACKED_TESTS} runs them there. */
+/** Tests that are complete only in a project that the scaffolder has made. A test of the packaging runs them there. */
 export const SCAFFOLDED_TESTS = "packages/create-discovery/with-backend/**/*.test.ts";
+
+/** Simulations that put bugs into the sources. */
+export const MUTANT_TESTS = "integration/tools/simulate/{mutants,record-search}.slow.test.ts";
+
+export interface Group {
+  readonly about: string;
+  /** Glob patterns, relative to the root. */
+  readonly files: readonly string[];
+  /** How many files run at once. */
+  readonly workers: number;
+  readonly usesServers?: boolean;
+}
+
+const CORES = availableParallelism();
+/** Each of these tests starts several processes, and another group runs at the same time. */
+const FEW = Math.min(Math.ceil(CORES / 2), 4);
+
+/** A file belongs to the first group that matches it. */
+export const GROUPS = {
+  packaging: {
+    about: "installs the packed packages, and runs the install lines of the docs",
+    files: ["integration/packaging/**"],
+    // Installations wait for the network and the disk about as long as they compute.
+    workers: 3,
+    usesServers: true,
+  },
+  alone: {
+    about: "tests that would fall behind beside others",
+    files: ["**/*.alone.*"],
+    workers: 1,
+    usesServers: true,
+  },
+  adapters: {
+    about: "each adapter with its real server",
+    files: [`integration/adapters/{${Object.keys(SUITES).join(",")}}/**`],
+    // Most of the time, these tests wait for a server that is unavailable.
+    workers: 3,
+    usesServers: true,
+  },
+  released: {
+    about: "this code together with earlier releases",
+    files: ["integration/released/**"],
+    workers: FEW,
+    usesServers: true,
+  },
+  simulations: {
+    about: "faults and large clusters in virtual time; needs only Node.js",
+    files: ["packages/!(cli|conformance)/test/**/*.{slow,nightly}.test.ts", MUTANT_TESTS],
+    workers: CORES,
+  },
+  system: {
+    about: "clusters with real servers and network namespaces",
+    files: ["integration/**/*.slow.test.ts", ...NIGHTLY_TESTS],
+    workers: FEW,
+    usesServers: true,
+  },
+  processes: {
+    about: "real sockets and processes, the programs of the docs, and the scripts; needs only Node.js",
+    files: ["integration/**", "**/*.slow.test.ts"],
+    // Many of these tests wait for time to pass, or for processes that they have started.
+    workers: CORES + 3,
+  },
+  quick: { about: "the tests of npm test", files: ["**"], workers: CORES + 1 },
+} as const satisfies Record<string, Group>;
+
+export type GroupName = keyof typeof GROUPS;
+export const GROUP_NAMES = Object.keys(GROUPS) as GroupName[];
+
+/** The variable that limits a run of vitest to one group. */
+export const GROUP_VARIABLE = "ROLLCALL_TEST_GROUP";
 
 /** If this variable is set, vitest leaves out {@link NIGHTLY_TESTS}. */
 export const WITHOUT_NIGHTLY_VARIABLE = "ROLLCALL_WITHOUT_NIGHTLY";
 
-/** The tests that this run leaves out. */
-export const LEFT_TO_NIGHTLY = process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : [];
-
 export const isIn = (group: readonly string[], file: string) => group.some((pattern) => matchesGlob(file, pattern));
+
+export const groupOf = (file: string) => GROUP_NAMES.find((name) => isIn(GROUPS[name].files, file)) ?? "quick";
 
 /** The name of the suite to which a test file belongs. */
 export const suiteOf = (file: string) =>
@@ -84,11 +116,12 @@ export const serversOf = (files: readonly string[]) => [
   ...new Set(files.flatMap((file) => SUITES[suiteOf(file) ?? ""] ?? [])),
 ];
 
-/** Tests below these folders load built packages, or read a program that the build embeds. */
+/** Tests whose paths begin like this load built packages, or read a program that the build embeds. */
 const ON_THE_BUILD = [
   "adapters/sqlite/",
   "integration/",
   "packages/cli/",
+  "packages/cluster/test/processes.",
   "packages/conformance/",
   "packages/create-discovery/",
   "packages/demo/",

@@ -2,11 +2,11 @@
 import type { Failure, TestRun } from "./results.ts";
 import { allPassed, type StepResult } from "./steps.ts";
 
-/** The exit code of `npm run test:servers` if only tests failed, and its other steps passed. */
+/** The exit code of `npm run test:slow` if only tests failed, and its other steps passed. */
 export const ONLY_TESTS_FAILED = 2;
 
 /** The step whose tests start servers. */
-const SERVERS_STEP = "test:servers";
+export const SERVERS_STEP = "tests with servers";
 
 /** More failed files than this are not caused by a busy machine. */
 const MAX_FILES = 4;

@@ -15,7 +15,7 @@ export function version(root: string): void {
   if (pending.length === 0) {
     console.log("There is no changeset, so all versions stay.");
   } else if (!pending.includes(FIRST_RELEASE)) {
-    runIn(root, "npm", "run", "changeset", "--", "version");
+    runIn(root, "npm", "exec", "--no", "--", "changeset", "version");
     // Changesets leaves a range alone while it holds, but an adapter may now import what only the new core has.
     runIn(root, process.execPath, "scripts/derive.ts");
     // The lock file repeats the versions and ranges of the packages.

@@ -1,20 +1,16 @@
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Reporter, Vitest } from "vitest/node";
-import { printReport, REPORT_VARIABLE, requiredServers } from "../../../scripts/lib/server-report.ts";
+import type { Reporter } from "vitest/node";
+import { printReport, REPORT_VARIABLE } from "../../../scripts/lib/server-report.ts";
 
-/** Prints at the end of a run which servers the tests used. Fails the run if a required one was missing. */
+/** Prints at the end of a run which servers the tests used. */
 export default class ServersReporter implements Reporter {
   /** A report that several runs share. The process that sets it also prints and deletes it. */
   readonly #given = process.env[REPORT_VARIABLE];
   readonly #file = this.#given ?? join(tmpdir(), `rollcall-servers-${process.pid}.jsonl`);
 
-  #required: readonly string[] = [];
-
-  onInit(vitest: Vitest): void {
-    // Only these projects use servers.
-    if (vitest.projects.some(({ name }) => name.startsWith("servers"))) this.#required = requiredServers();
+  onInit(): void {
     if (this.#given !== undefined) return;
     rmSync(this.#file, { force: true });
     // The test processes inherit it.
@@ -23,7 +19,7 @@ export default class ServersReporter implements Reporter {
 
   onTestRunEnd(): void {
     if (this.#given !== undefined) return;
-    if (!printReport(this.#file, this.#required)) process.exitCode = 1;
+    printReport(this.#file, []);
     rmSync(this.#file, { force: true });
   }
 }

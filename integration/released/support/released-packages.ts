@@ -37,9 +37,7 @@ const MODULES = join(REPOSITORY, "node_modules");
  */
 export async function findRelease(commit: string): Promise<Release> {
   if (process.env[WITHOUT_VARIABLE]) {
-    throw new Error(
-      `Only npm run test:servers builds release ${commit}. End the name of this file with .slow.test.ts.`,
-    );
+    throw new Error(`This test may not build release ${commit}. Move it to integration/released.`);
   }
   await run(["git", "-C", REPOSITORY, "cat-file", "-e", `${commit}^{commit}`]).catch((cause) => {
     const advice = 'In a shallow clone, run "git fetch --unshallow". In a workflow, check out with "fetch-depth: 0"';

@@ -1,5 +1,5 @@
 /**
- * `npm run check:workflows`: checks the workflows with actionlint, and their shell code with ShellCheck. Both programs
+ * `npm run check -- workflows`: checks the workflows with actionlint, and their shell code with ShellCheck. Both programs
  * come from the path, or from conda-forge if there is micromamba. Without them the check fails.
  */
 import { spawnSync } from "node:child_process";

@@ -64,7 +64,7 @@ describe("the report of servers", () => {
     await reporting();
     setEnvironment(WITHOUT_VARIABLE, "1");
     const find = vi.fn(found);
-    await expect(findServer("a", find)).rejects.toThrow("Only npm run test:servers starts a. End the name of");
+    await expect(findServer("a", find)).rejects.toThrow("This test may not start a. Put it in integration/");
     expect(find).not.toHaveBeenCalled();
   });
 

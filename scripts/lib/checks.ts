@@ -1,0 +1,18 @@
+import type { Step } from "./steps.ts";
+
+/** The static checks that need nothing but `npm ci` and the build. */
+export const LOCAL_CHECKS: readonly Step[] = [
+  { name: "lint", command: ["npm", "run", "--silent", "lint"] },
+  { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] },
+  { name: "types", command: ["tsc", "-p", "."] },
+  { name: "integration-types", command: ["tsc", "-p", "integration"] },
+  { name: "unused", command: ["knip", "--no-config-hints"] },
+  { name: "examples", command: ["node", "scripts/check-examples.ts"] },
+  { name: "reference", command: ["node", "scripts/reference.ts", "--check"] },
+];
+
+/** The checks that download programs or signatures. */
+export const ONLINE_CHECKS: readonly Step[] = [
+  { name: "workflows", command: ["node", "integration/tools/workflows/main.ts"] },
+  { name: "supply-chain", command: ["node", "scripts/check-supply-chain.ts"] },
+];
