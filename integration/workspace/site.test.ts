@@ -28,7 +28,8 @@ it("each former address leads to a page and a heading that exist", () => {
 });
 
 it.each([
-  ["guide/metrics", "#rollcallsplit", "/site/production/metrics#rollcallsplit"],
+  ["guide/metrics", "#rollcallsplit", "/site/reference/metrics#rollcallsplit"],
+  ["production/metrics", "#rollcallsplit", "/site/reference/metrics#rollcallsplit"],
   ["guide/environments", "#blue-and-green", "/site/production/deploys#blue-and-green"],
   ["guide/receptionist", "", "/site/actors/pools#the-receptionist"],
   ["guide/receptionist", "#finding", "/site/actors/pools#finding"],

@@ -14,7 +14,7 @@ export async function generatedTables(read: (file: string) => string): Promise<{
         const rows = new Map(Object.entries(codes).map(([code, meaning]) => [code, [meaning]]));
         return withPart(page, `\n## ${heading}\n`, "\n## ", (part) => withCells(`${file}, ${heading},`, part, rows));
       }, text),
-    "docs/production/metrics.md": (text, file) =>
+    "docs/reference/metrics.md": (text, file) =>
       withPart(text, "\n### Nodes\n", "\n## ", (part) => withCells(file, part, metrics)),
     "docs/reference/packages.md": (text, file) => withCells(file, text, dependencies()),
     "packages/conformance/README.md": (text) =>

@@ -35,7 +35,7 @@ export function withAbsoluteLinks(markdown: string, folder: string, source: Sour
     .join("\n");
 }
 
-/** Replaces paths such as `docs/production/metrics.md` by their web addresses. */
+/** Replaces paths such as `docs/reference/metrics.md` by their web addresses. */
 export function withAbsolutePages(text: string, source: Source): string {
   return text.replaceAll(PAGE, (page) => addressOf(page, source));
 }

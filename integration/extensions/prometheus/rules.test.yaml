@@ -20,7 +20,7 @@ tests:
             exp_annotations:
               summary: a:1 is not an up member of shop.
               description: "`rollcall explain a:1` says why. If its situation is DOWN, restart the process."
-              runbook_url: docs/production/metrics.md#rollcallnodenotup
+              runbook_url: docs/reference/metrics.md#rollcallnodenotup
 
   - name: two sides of a split, and a member that is down already
     interval: 30s
@@ -114,7 +114,7 @@ tests:
             exp_annotations:
               summary: 10% of the calls to Clerk.place fail.
               description: "`rollcall explain` says why, and `rollcall keys` for which keys."
-              runbook_url: docs/production/metrics.md#rollcallcallsfailing
+              runbook_url: docs/reference/metrics.md#rollcallcallsfailing
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 15m

@@ -69,7 +69,7 @@ it.skipIf(!prometheus)("Prometheus scrapes a cluster that grows and shrinks", { 
   const args = ["discover", "--watch", "--file-sd", file, `static:?file=${list}`];
   await startProgram(join(REPOSITORY, "packages/cli/dist/bin.js"), { args }).nextLine();
 
-  const page = readFileSync(join(REPOSITORY, "docs/production/metrics.md"), "utf8");
+  const page = readFileSync(join(REPOSITORY, "docs/production/monitoring.md"), "utf8");
   const [, written = ""] = /```yaml\n([^`]*http_sd_configs[^`]*)```/.exec(page) ?? [];
   const [job] = parse(
     written

@@ -121,6 +121,10 @@ export interface ClusterSettings extends MembershipSettings {
   /**
    * Receives the log lines of the node: a pino logger, `console`, or `quietLogger`, which turns logging off. Default:
    * `stderrLogger`, which writes warnings and errors to stderr.
+   *
+   * Any object with `debug`, `info`, `warn` and `error` works. Each method gets `(details, message)`, with an error as
+   * `details.err`. Changes of members and of the leader have the level `info`; single connections and rounds have
+   * `debug`.
    */
   logger: Logger;
   /** Attempts to join the nodes that `discovery` lists. */

@@ -14,7 +14,7 @@ groups:
         annotations:
           summary: "{{ $labels.address }} is not an up member of {{ $labels.system }}."
           description: "`rollcall explain {{ $labels.address }}` says why. If its situation is DOWN, restart the process."
-          runbook_url: docs/production/metrics.md#rollcallnodenotup
+          runbook_url: docs/reference/metrics.md#rollcallnodenotup
 
       - alert: RollcallMemberUnreachable
         expr: sum by (system, address) (rollcall_members{reachability="unreachable", status!="down"}) > 0
@@ -24,7 +24,7 @@ groups:
         annotations:
           summary: "{{ $labels.address }} cannot reach {{ $value }} of the members of {{ $labels.system }}."
           description: "`rollcall explain {{ $labels.address }}` names them. Check whether their processes run, then the network."
-          runbook_url: docs/production/metrics.md#rollcallmemberunreachable
+          runbook_url: docs/reference/metrics.md#rollcallmemberunreachable
 
       - alert: RollcallSplit
         expr: >-
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: "{{ $labels.system }} has {{ $value }} leaders: it has split into separate clusters."
           description: "Repair the network between the sides, or restart the nodes of the smaller one."
-          runbook_url: docs/production/metrics.md#rollcallsplit
+          runbook_url: docs/reference/metrics.md#rollcallsplit
 
       - alert: RollcallNoLeader
         expr: >-
@@ -49,7 +49,7 @@ groups:
         annotations:
           summary: "{{ $labels.system }} has no leader, so no node can join or be removed."
           description: "Start the missing nodes. `rollcall explain` says how many the settings ask for."
-          runbook_url: docs/production/metrics.md#rollcallnoleader
+          runbook_url: docs/reference/metrics.md#rollcallnoleader
 
       - alert: RollcallNodesRefused
         expr: >-
@@ -61,7 +61,7 @@ groups:
         annotations:
           summary: "A node may not join {{ $labels.system }}, or tries without permission: {{ $labels.code }}."
           description: "`refusals` in `rollcall explain {{ $labels.address }} --all` has the address of the other node."
-          runbook_url: docs/production/metrics.md#rollcallnodesrefused
+          runbook_url: docs/reference/metrics.md#rollcallnodesrefused
 
       - alert: RollcallDiscoveryFailing
         expr: rollcall_discovery_state{state="retrying"} == 1
@@ -71,7 +71,7 @@ groups:
         annotations:
           summary: "{{ $labels.address }} cannot read the list of nodes of {{ $labels.system }}."
           description: "Members stay connected, but new nodes may not find them. Check the registry with `rollcall discover`."
-          runbook_url: docs/production/metrics.md#rollcalldiscoveryfailing
+          runbook_url: docs/reference/metrics.md#rollcalldiscoveryfailing
 
       - alert: RollcallSingletonMissing
         expr: >-
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: "{{ $value }} singletons of {{ $labels.system }} run nowhere. Calls to them wait."
           description: "`rollcall explain` names the members that a new instance waits for."
-          runbook_url: docs/production/metrics.md#rollcallsingletonmissing
+          runbook_url: docs/reference/metrics.md#rollcallsingletonmissing
 
       - alert: RollcallCallsFailing
         expr: >-
@@ -99,7 +99,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.actor_class }}.{{ $labels.method }} fail."
           description: "`rollcall explain` says why, and `rollcall keys` for which keys."
-          runbook_url: docs/production/metrics.md#rollcallcallsfailing
+          runbook_url: docs/reference/metrics.md#rollcallcallsfailing
 
       - alert: RollcallCallsTimingOut
         expr: sum by (system, address) (rate(rollcall_outgoing_call_errors_total{code="TIMED_OUT"}[5m])) > 0
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: "Calls from {{ $labels.address }} time out."
           description: "`rollcall explain` names busy keys, and nodes that it cannot reach."
-          runbook_url: docs/production/metrics.md#rollcallcallstimingout
+          runbook_url: docs/reference/metrics.md#rollcallcallstimingout
 
       - alert: RollcallCallsWaiting
         expr: sum by (system, address, actor_class) (rollcall_waiting_calls) > 1000
@@ -119,7 +119,7 @@ groups:
         annotations:
           summary: "{{ $value }} calls wait for actors of the class {{ $labels.actor_class }} on {{ $labels.address }}."
           description: "The actors are slower than their callers. A full mailbox refuses calls with MAILBOX_FULL."
-          runbook_url: docs/production/metrics.md#rollcallcallswaiting
+          runbook_url: docs/reference/metrics.md#rollcallcallswaiting
 
       - alert: RollcallStoreFailing
         expr: >-
@@ -131,7 +131,7 @@ groups:
         annotations:
           summary: "Requests of {{ $labels.address }} to a store fail."
           description: "`rollcall explain {{ $labels.address }}` has the error. Check the database, and the rights of the node."
-          runbook_url: docs/production/metrics.md#rollcallstorefailing
+          runbook_url: docs/reference/metrics.md#rollcallstorefailing
 
       - alert: RollcallAlarmsOverdue
         expr: max by (system, actor_type) (rollcall_alarm_delay_seconds) > 60
@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: "Alarms of {{ $labels.actor_type }} are up to {{ $value | humanizeDuration }} late."
           description: "`rollcall explain` names the nodes. Read their log: onAlarm throws or is slow, or the store fails."
-          runbook_url: docs/production/metrics.md#rollcallalarmsoverdue
+          runbook_url: docs/reference/metrics.md#rollcallalarmsoverdue
 
       - alert: RollcallSendsStuck
         # The range covers the minute in which a sender that has moved is not reported.
@@ -152,7 +152,7 @@ groups:
         annotations:
           summary: "Sends of {{ $labels.actor_type }} are stuck."
           description: "`rollcall explain` names the oldest send and its error. `rollcall entity` can deliver or drop it."
-          runbook_url: docs/production/metrics.md#rollcallsendsstuck
+          runbook_url: docs/reference/metrics.md#rollcallsendsstuck
 
       - alert: RollcallJobFailing
         expr: max by (system, schedule) (rollcall_job_consecutive_failures) > 0
@@ -162,7 +162,7 @@ groups:
         annotations:
           summary: "The job {{ $labels.schedule }} of {{ $labels.system }} fails, or its last run was cut short."
           description: "`rollcall explain` has the error. The alert ends with the next run that succeeds."
-          runbook_url: docs/production/metrics.md#rollcalljobfailing
+          runbook_url: docs/reference/metrics.md#rollcalljobfailing
 
       - alert: RollcallWorkersMissing
         # A worker that keeps failing runs for a moment now and then.
@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: "Workers of the type {{ $labels.actor_type }} do not run on {{ $labels.address }}."
           description: "`rollcall explain` names one of them, with its error or with what it waits for."
-          runbook_url: docs/production/metrics.md#rollcallworkersmissing
+          runbook_url: docs/reference/metrics.md#rollcallworkersmissing
 
       - alert: RollcallJobOverdue
         expr: rollcall_job_overdue == 1
@@ -183,7 +183,7 @@ groups:
         annotations:
           summary: "A run of the job {{ $labels.schedule }} on {{ $labels.address }} does not end."
           description: "Find what it waits for, or restart the node. If the job needs this long, raise its option overdueMs."
-          runbook_url: docs/production/metrics.md#rollcalljoboverdue
+          runbook_url: docs/reference/metrics.md#rollcalljoboverdue
 
       - alert: RollcallJobMissed
         expr: rollcall_job_missed == 1
@@ -193,7 +193,7 @@ groups:
         annotations:
           summary: "The job {{ $labels.schedule }} has missed a run."
           description: "No node could run it in time. Start it with runNow(), or set its option missed."
-          runbook_url: docs/production/metrics.md#rollcalljobmissed
+          runbook_url: docs/reference/metrics.md#rollcalljobmissed
 
       - alert: RollcallJobGone
         expr: |
@@ -205,7 +205,7 @@ groups:
         annotations:
           summary: "No node has the job {{ $labels.schedule }} any more."
           description: "Start a node that schedules it, unless you have removed the job."
-          runbook_url: docs/production/metrics.md#rollcalljobgone
+          runbook_url: docs/reference/metrics.md#rollcalljobgone
 
       - alert: RollcallLeaseLost
         expr: sum by (system, address) (increase(rollcall_leases_lost_total[10m])) > 0
@@ -215,7 +215,7 @@ groups:
         annotations:
           summary: "{{ $labels.address }} lost a lease while it worked under it."
           description: "`rollcall explain {{ $labels.address }}` names the lease. Look for an outage of the registry, or a pause of the process."
-          runbook_url: docs/production/metrics.md#rollcallleaselost
+          runbook_url: docs/reference/metrics.md#rollcallleaselost
 
       - alert: RollcallLeaseRegistryFailing
         expr: rollcall_lease_registry_failing == 1
@@ -225,7 +225,7 @@ groups:
         annotations:
           summary: "{{ $labels.registry }} gives no leases to {{ $labels.address }}."
           description: "`rollcall explain {{ $labels.address }}` has the error. Check the registry, and the rights of the node."
-          runbook_url: docs/production/metrics.md#rollcallleaseregistryfailing
+          runbook_url: docs/reference/metrics.md#rollcallleaseregistryfailing
 
       - alert: RollcallTopicMessagesDropped
         expr: sum by (system, address, reason) (increase(rollcall_topic_dropped_messages_total[10m])) > 0
@@ -235,7 +235,7 @@ groups:
         annotations:
           summary: "Subscribers on {{ $labels.address }} did not get all messages: {{ $labels.reason }}."
           description: "`rollcall explain {{ $labels.address }}` names the topics."
-          runbook_url: docs/production/metrics.md#rollcalltopicmessagesdropped
+          runbook_url: docs/reference/metrics.md#rollcalltopicmessagesdropped
 
       - alert: RollcallFramesDropped
         expr: rate(rollcall_dropped_total{kind="frames"}[5m]) > 0
@@ -245,7 +245,7 @@ groups:
         annotations:
           summary: "{{ $labels.address }} drops messages to other nodes, because its send buffers are full."
           description: "The network or a receiving node is too slow. Send less, or raise the limits in settings.association."
-          runbook_url: docs/production/metrics.md#rollcallframesdropped
+          runbook_url: docs/reference/metrics.md#rollcallframesdropped
 
       - alert: RollcallEventLoopBlocked
         expr: >-
@@ -260,7 +260,7 @@ groups:
         annotations:
           summary: "The event loop of {{ $labels.instance }} is blocked for up to {{ $value | humanizeDuration }}."
           description: "Other nodes may take the node for unreachable. Find the synchronous work with a CPU profile."
-          runbook_url: docs/production/metrics.md#rollcalleventloopblocked
+          runbook_url: docs/reference/metrics.md#rollcalleventloopblocked
 
       - alert: RollcallCertificateExpires
         expr: rollcall_certificate_expiry_timestamp_seconds - time() < 3 * 86400
@@ -270,7 +270,7 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.address }} expires in {{ $value | humanizeDuration }}."
           description: "Replace the files in settings.tls. The node reads them again without a restart."
-          runbook_url: docs/production/metrics.md#rollcallcertificateexpires
+          runbook_url: docs/reference/metrics.md#rollcallcertificateexpires
 
       - alert: RollcallCaExpires
         expr: rollcall_ca_expiry_timestamp_seconds - time() < 14 * 86400
@@ -280,7 +280,7 @@ groups:
         annotations:
           summary: "A CA of {{ $labels.address }} expires in {{ $value | humanizeDuration }}."
           description: "Replace the CA on every node, and the certificates that it has signed."
-          runbook_url: docs/production/metrics.md#rollcallcaexpires
+          runbook_url: docs/reference/metrics.md#rollcallcaexpires
 
       - alert: RollcallTlsFilesUnusable
         expr: rollcall_tls_problems > 0
@@ -290,4 +290,4 @@ groups:
         annotations:
           summary: "The TLS files of {{ $labels.address }} would keep nodes from connecting."
           description: "`rollcall explain` has the reason. Correct the files before the node restarts."
-          runbook_url: docs/production/metrics.md#rollcalltlsfilesunusable
+          runbook_url: docs/reference/metrics.md#rollcalltlsfilesunusable

@@ -6,7 +6,7 @@ import { clusterMetrics } from "../../src/metrics/index.js";
 import { METRICS } from "../../src/metrics/registered-metrics.js";
 
 const read = (path: string) => readFileSync(new URL(`../../../../${path}`, import.meta.url), "utf8");
-const page = read("docs/production/metrics.md");
+const page = read("docs/reference/metrics.md");
 
 describe("the page on metrics", () => {
   it("is generated from exactly the metrics that a node exposes", async () => {
@@ -24,7 +24,7 @@ describe("the page on metrics", () => {
     const alerts = [...rules.matchAll(/alert: (\w+)/g)].map(([, name]) => name);
     const runbooks = [...rules.matchAll(/runbook_url: (\S+)/g)].map(([, url]) => url);
     expect([...page.matchAll(/^### (Rollcall\w+)$/gm)].map(([, name]) => name)).toEqual(alerts);
-    expect(runbooks).toEqual(alerts.map((name) => `docs/production/metrics.md#${name?.toLowerCase()}`));
+    expect(runbooks).toEqual(alerts.map((name) => `docs/reference/metrics.md#${name?.toLowerCase()}`));
   });
 
   it("has metrics for all that the dashboard and the alerts read", () => {
