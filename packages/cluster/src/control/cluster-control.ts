@@ -66,6 +66,8 @@ export class ClusterControl {
   /**
    * Joins the cluster of the node at an address. Retries until it succeeds.
    *
+   * It also works beside a discovery.
+   *
    * @param to a node, an endpoint, or `host:port`
    * @throws JoinError `GAVE_UP` after `maxAttempts`; the signal's reason if it aborts
    */
@@ -105,6 +107,9 @@ export class ClusterControl {
    * Waits until this node is up. If the program uses actors, the method also waits until this node knows the actors
    * that other nodes have already registered. In a rolling update, it also waits until the members know what this node
    * hosts. Rejects with `NODE_GONE` if the node can no longer become up.
+   *
+   * A node that finds no cluster keeps trying. With `withinMs`, the wait rejects with `WAIT_TIMED_OUT`, whose message
+   * says what is missing. Call `system.shutdown()` then.
    */
   joined(options?: WaitOptions): Promise<Member>;
   /** Waits until the member at an address is up. */
