@@ -98,6 +98,10 @@ export interface ClusterSettings extends MembershipSettings {
    * proves the first secret and accepts all. A secret does not encrypt the traffic: use `tls` for that. A backend reads
    * the secret from `ROLLCALL_SECRET` or `ROLLCALL_SECRET_FILE`. If neither is set, a backend with a store generates a
    * secret. Default: none, and any process that reaches the port can join.
+   *
+   * A secret has at most 1,024 bytes. It has to be random, because one recorded handshake lets an attacker test guesses
+   * offline. A string is not trimmed. The node warns of a placeholder that was not expanded, which works as a secret
+   * but is easy to guess.
    */
   secret: Secret | undefined;
   /**
