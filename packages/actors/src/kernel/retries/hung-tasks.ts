@@ -19,6 +19,10 @@ interface HungTask {
 /**
  * The alarms, sends and compensations of one type that were given up because they blocked calls. Such a task may only be
  * slow, so its time limit doubles. Its pause grows with the limit, so that the actor serves calls most of the time.
+ *
+ * By default, a task runs for 1 minute, pauses for 4, runs for 2, pauses for 8, and so on. A success resets the limit
+ * and the pause, and so does a deploy or a `restart` of the key. If a later attempt throws, the task pauses for four
+ * times the duration of that attempt.
  */
 export class HungTasks {
   readonly #clock: Clock;

@@ -33,6 +33,8 @@ export function afterFailure(failures: number, firstMs = FIRST_RETRY_MS, lastMs 
  * The time from the start of an attempt to the next one if it never ends, in milliseconds. It grows fast, because the
  * handler may be what ends the process. The jitter parts that handler from the others that have run beside it.
  *
+ * An attempt that throws resets this series. A missing hook, method or receiver counts as a thrown error.
+ *
  * @param interruptions the number of earlier ones in a row
  */
 export function afterInterruption(interruptions: number, random: Random): number {
