@@ -39,7 +39,11 @@ export class ClusterControl {
     return this.#node.self;
   }
 
-  /** The members that this node knows now. */
+  /**
+   * The members that this node knows now.
+   *
+   * The result is immutable, and is the same object until something changes.
+   */
   get membership(): Membership {
     return this.#node.shell.core.table.snapshot;
   }
@@ -58,7 +62,13 @@ export class ClusterControl {
     return this.#node.situation;
   }
 
-  /** Yields a snapshot, then every change in order. Each loop is a subscription of its own. */
+  /**
+   * Yields a snapshot, then every change in order. Each loop is a subscription of its own.
+   *
+   * If you apply each change to the snapshot with `membership = membership.apply(change)`, you get
+   * `cluster.membership`. All nodes see the statuses of a member in the same order, but not at the same time. A node
+   * that was cut off may skip some, and see a member `removed` that it never saw `leaving`.
+   */
   get events(): AsyncIterable<ClusterEvent> {
     return this.#node.events;
   }
@@ -127,6 +137,8 @@ export class ClusterControl {
   /**
    * Waits until each of the given nodes has a status. The statuses `joining` and `up` must match exactly. For any other
    * status, a later status also ends the wait. A node of which only a tombstone is left counts as removed.
+   *
+   * A wait for an address continues when the node there is gone, because a new node can join.
    *
    * @param nodes endpoints, `host:port`, or incarnations
    * @throws ClusterError `WAIT_TIMED_OUT` with the members that were seen, `NODE_GONE` if a node is past the status,

@@ -165,6 +165,14 @@ export interface ActorContext {
    * an earlier owner. If you store the token only when you write, you lose the writes that the earlier owner makes
    * after your load.
    *
+   * The token has about 16 digits, and stays the same for one instance, or for one run of a job. Tokens of different
+   * keys have no order. If both sides of a partition have continued, an entity that stops after a rejected write
+   * restarts with a new token. A job gets a new token after a member has crashed or a run has failed.
+   *
+   * A node asks the registry when it begins to host, and after a member went down. While the registry is down, a new
+   * owner waits up to 2 s, and then takes the last number from other hosts. So it lacks a token only after a crash, or
+   * if no other node hosts the name.
+   *
    * @throws ActorError `NO_FENCE` in other actors, without `settings.lease`, and while the registry does not respond
    * after members went down
    */
