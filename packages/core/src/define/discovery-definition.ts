@@ -44,6 +44,17 @@ export interface Registration {
 /**
  * The definition of an adapter: a name, and `lookup` or `subscribe` or both. With `registration` or `announce`, it can
  * also announce instances.
+ *
+ * Some registries need more. The helpers come from `@rollcall/core/adapter`. If the registry:
+ *
+ * - says how long a response is valid, return `{ instances, ttlMs }` from `lookup`.
+ * - uses TLS, pass your option `tls` through `tlsOptions`, to read certificates as the other adapters do.
+ * - has several servers, try them with `askServers`. Beside `subscribe`, write a `lookup` that reads from the leader,
+ *   so that core notices a frozen watch.
+ * - shows an instance as terminating, list `removed(instance)` in its place.
+ * - sends an event for a withdrawal, keep a `RecentRemovals` for each session, call its `add` and `delete`, and yield
+ *   `appendTo(instances)`.
+ * - knows where the node runs, add `addressHints`, for nodes with `host: "auto"`.
  */
 export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHints"> {
   /** Mechanism and service, such as `consul(orders)`. */
@@ -59,12 +70,16 @@ export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHint
    * Opens one session and yields each listing, the first one soon. It may repeat listings. It throws when the session
    * fails, without a retry. Without `lookup`, its first listing is the result of a lookup. Clean up in a `finally`
    * block, or when the signal aborts.
+   *
+   * `listingChannel` turns callbacks into such an iteration.
    */
   subscribe?(request: SessionRequest): AsyncIterable<Iterable<InstanceLike>>;
   /**
    * For registries that report changes without the listing. Each item means that something may have changed, and core
    * calls `lookup` soon after it. The first item should come when the registry has begun to report changes. If the
    * iteration fails, `lookup` is polled until it works again.
+   *
+   * Without that first item, the changes since the first lookup show 5 s later.
    */
   changes?(request: SessionRequest): AsyncIterable<unknown>;
   /** Registers instances. A function creates the registration of one instance, with a state of its own. */

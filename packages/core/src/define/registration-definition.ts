@@ -32,6 +32,9 @@ export interface RegistrationDefinition {
   /**
    * Writes the record, or replaces it, and resolves once the registry lists it. Throws if the registry refuses it.
    * A result with `host` and `port` is the listed instance, for one that differs from `self`. Other results are ignored.
+   *
+   * If the registry refuses the node for good, throw a `DiscoveryError` whose code is not retried, such as `FORBIDDEN`
+   * or `CONFLICT`. The record is then left alone, because it can belong to another node.
    */
   register(self: ServiceInstance, request: RegistrationRequest): Promise<unknown>;
   /**

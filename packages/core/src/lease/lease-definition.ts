@@ -38,7 +38,17 @@ export interface LeaseStepRequest {
   readonly signal: AbortSignal;
 }
 
-/** What {@link defineLease} needs for `Lease.values`. See `VersionedValues` for the results. */
+/**
+ * What {@link defineLease} needs for `Lease.values`. See `VersionedValues` for the results.
+ *
+ * - A read sees each confirmed write. Do not read from a replica or a cache.
+ * - The registry compares and writes in one atomic step, so that a late request cannot overwrite a later one.
+ * - No version is used twice, even after a deletion or a restore. Store a random version with the value.
+ * - Throw if something fails. A value that cannot be read is not missing, and a lost response is no conflict.
+ * - Keep up to 200,000 bytes of UTF-8 (`MAX_VALUE_BYTES`) unchanged.
+ *
+ * In a harness for `leaseConformance`, `forget(key)` has to delete values, too.
+ */
 export interface ValuesDefinition {
   read(key: string, request: LeaseStepRequest): Promise<VersionedValue | undefined>;
   replace(key: string, value: string, request: ReplaceRequest & LeaseStepRequest): Promise<string | undefined>;

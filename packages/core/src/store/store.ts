@@ -20,6 +20,16 @@
  * - A key: 1,024 bytes, or up to 4,100 if it consists of escaped characters such as U+0000.
  * - The alarms of a record: 1,000, with names of 256 characters.
  * - A time or a version: a safe integer, so use 64 bits.
+ *
+ * An implementation also follows these rules:
+ *
+ * - Lock records in one order, such as by id. Two nodes can send the same ids in opposite orders.
+ * - Compare bytes: "a", "A" and "a " are three keys, although `utf8mb4_bin` ignores the blank. Store the state as a
+ *   string, because a JSON column may change it.
+ * - Give `due` an index on the collection and the time, so that a million later alarms do not slow it.
+ * - Do not let small requests wait behind large ones. A paused node must not keep records locked.
+ * - Create tables once, as private ones. If they vanish, throw.
+ * - Pass keys and states as parameters, which stay out of logs.
  */
 export interface Store extends Partial<AsyncDisposable> {
   /** Mechanism and place, such as `postgres(orders)`. Appears in logs and in `cluster.explain()`. */

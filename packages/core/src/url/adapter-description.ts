@@ -39,7 +39,17 @@ export interface UrlContext {
  */
 export type UrlOptionType = "number" | "boolean" | "list" | "repeatable" | "group" | "object";
 
-/** Says how a URL becomes the options of an adapter, for {@link discoveryFromUrl} and the command line. */
+/**
+ * Says how a URL becomes the options of an adapter, for {@link discoveryFromUrl} and the command line.
+ *
+ * `withParts({ service: url.path }, url.options)` of `@rollcall/core/adapter` combines the parts, and refuses
+ * contradictions. `urlConformance` of `@rollcall/conformance` tests the description.
+ *
+ * The `package.json` of a plugin names the schemes, too: `{ "rollcall": { "schemes": ["eureka"] } }`. The command line
+ * looks for this field in the nearest `package.json` and in its direct dependencies. It imports only the package with
+ * the scheme of the URL; `discover --help` imports all packages with the field. A package of the project wins over an
+ * adapter that comes with the command.
+ */
 export interface AdapterDescription {
   /** In lower case, without the colon. */
   readonly schemes: readonly string[];

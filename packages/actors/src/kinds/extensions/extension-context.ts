@@ -46,7 +46,13 @@ export interface RequestOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What an extension has of its node. Messages can contain what calls can contain, and be as large. */
+/**
+ * What an extension has of its node. Messages can contain what calls can contain, and be as large.
+ *
+ * Entities and jobs use a lower layer: the `ActorServices` that `actorsOf(system)` returns. Its messages are dropped if
+ * a buffer is full. If a published version of your package used its `connect`, pass `earlier: { topic, greeting }` to
+ * `on`.
+ */
 export interface ExtensionContext {
   readonly self: UniqueNode;
   readonly clock: Clock;
