@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-// Runs the tests that the page shows, with vitest instead of node:test.
-const page = readFileSync(join(REPOSITORY, "docs/start/testing.md"), "utf8");
-const tests = examplesIn(page).filter(({ code }) => code.includes('from "node:test"'));
-if (tests.length < 3) throw new Error("The page has fewer than three tests.");
+// Runs the tests that the page and the testkit's README show, with vitest instead of node:test.
+const pages = ["docs/start/testing.md", "packages/testkit/README.md"];
+const tests = pages.flatMap((page) => examplesIn(readFileSync(join(REPOSITORY, page), "utf8"))).filter(({ code }) => code.includes('from "node:test"'));
+if (tests.length < 6) throw new Error("The pages have fewer than six tests.");
 
 const folder = join(REPOSITORY, ".cache/guide");
 mkdirSync(folder, { recursive: true });
