@@ -37,6 +37,10 @@ const registered = new WeakMap<object, Map<string, Service>>();
  *
  * All channels of a name share one subscription. By default, a channel is idle after 30 minutes without a call.
  *
+ * Each copy of grpc-js has its own resolvers. With a copy that does not know the scheme, calls fail with `Failed to
+ * parse DNS address dns:rollcall:///orders`. So do those of a client that was created before `registerResolver` ran.
+ * `npm ls @grpc/grpc-js` shows the copies. Call `registerResolver` with each one that your clients use.
+ *
  * @param grpc the copy of `@grpc/grpc-js` that the clients use
  * @param services a discovery for each name. With TLS, the certificates of the servers must have this name
  * @returns disposing it removes the names. Connected channels keep their discovery until they are idle or closed

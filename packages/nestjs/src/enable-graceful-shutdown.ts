@@ -26,6 +26,9 @@ const MIN_GRACE_MS = 500;
  * after each restart. A connection that arrives within about 0.1 ms of the close is reset, and nginx does not repeat a
  * `POST` then. To rule that out, mark the server `down` and reload nginx first.
  *
+ * Under steady load, the last handlers of some transports are cut: custom transports, MQTT and RabbitMQ before Nest 12,
+ * and TCP in Nest 10.
+ *
  * @param app or the promise of `NestFactory`, so that a signal during the creation is handled too
  * @throws ClusterError `INVALID_SETTING` if it is called twice or too late. `listen()` throws it for invalid options
  */

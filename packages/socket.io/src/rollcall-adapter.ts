@@ -82,6 +82,14 @@ const RULES = Object.freeze({
  * has not called `io.adapter()`. It also counts lost events: as `unconfirmed` if their receiver crashed or was cut off,
  * and otherwise as `unsent`. A node that leaves gracefully causes no report of lost events.
  *
+ * The log gives one of these as the `reason` of a lost event:
+ *
+ * - `tooLarge`: the event exceeds `settings.actors.maxMessageBytes`, and reaches no client, even with one server.
+ *   `emitWithAck()` times out. `serverSideEmitWithAck()` fails with `TOO_LARGE`, also for a response of that size.
+ * - `congested`: the buffer for a node is full. The event reaches the clients of the other nodes.
+ * - `uncommitted`: the event follows writes of an actor that are undone or not confirmed. It reaches no client.
+ * - `unconfirmed`: a node has crashed or is cut off. The event may have reached its clients, and reaches all others.
+ *
  * @throws DiscoveryError `INVALID_OPTION`
  */
 export function rollcallAdapter(system: ActorSystem, options: RollcallAdapterOptions = {}): typeof Adapter {
