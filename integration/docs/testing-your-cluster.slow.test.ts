@@ -5,7 +5,9 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 // Runs the tests that the page and the testkit's README show, with vitest instead of node:test.
 const pages = ["docs/start/testing.md", "packages/testkit/README.md"];
-const tests = pages.flatMap((page) => examplesIn(readFileSync(join(REPOSITORY, page), "utf8"))).filter(({ code }) => code.includes('from "node:test"'));
+const tests = pages
+  .flatMap((page) => examplesIn(readFileSync(join(REPOSITORY, page), "utf8")))
+  .filter(({ code }) => code.includes('from "node:test"'));
 if (tests.length < 6) throw new Error("The pages have fewer than six tests.");
 
 const folder = join(REPOSITORY, ".cache/guide");

@@ -97,11 +97,11 @@ export interface ClusterSettings extends MembershipSettings {
    * `{ file }` names a file that contains the secret. To change the secret in a running cluster, give a list: the node
    * proves the first secret and accepts all. A secret does not encrypt the traffic: use `tls` for that. A backend reads
    * the secret from `ROLLCALL_SECRET` or `ROLLCALL_SECRET_FILE`. If neither is set, a backend with a store generates a
-   * secret. Default: none, and any process that reaches the port can join.
+   * secret.
    *
    * A secret has at most 1,024 bytes. It has to be random, because one recorded handshake lets an attacker test guesses
    * offline. A string is not trimmed. The node warns of a placeholder that was not expanded, which works as a secret
-   * but is easy to guess.
+   * but is easy to guess. Default: none, and any process that reaches the port can join.
    */
   secret: Secret | undefined;
   /**
@@ -123,12 +123,11 @@ export interface ClusterSettings extends MembershipSettings {
    */
   insecure: boolean;
   /**
-   * Receives the log lines of the node: a pino logger, `console`, or `quietLogger`, which turns logging off. Default:
-   * `stderrLogger`, which writes warnings and errors to stderr.
+   * Receives the log lines of the node: a pino logger, `console`, or `quietLogger`, which turns logging off.
    *
    * Any object with `debug`, `info`, `warn` and `error` works. Each method gets `(details, message)`, with an error as
    * `details.err`. Changes of members and of the leader have the level `info`; single connections and rounds have
-   * `debug`.
+   * `debug`. Default: `stderrLogger`, which writes warnings and errors to stderr.
    */
   logger: Logger;
   /** Attempts to join the nodes that `discovery` lists. */

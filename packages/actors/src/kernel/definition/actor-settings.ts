@@ -30,11 +30,11 @@ export interface ActorSettings {
   /**
    * Number of alarms, deliveries of sends, compensations and starts of workers that this node runs at once. Further
    * tasks wait, and calls do not. At the limit, each kind of task of each type still gets an equal share. A task counts
-   * for at most `hookTimeoutMs`. Default 256.
+   * for at most `hookTimeoutMs`.
    *
    * Lower it if handlers share something small with your requests, such as a connection pool. Raise it if many slow
    * handlers have to run on time. If slow tasks have taken all places, the equal shares exceed the limit until those
-   * tasks end: by half with two kinds or types, and about threefold with ten.
+   * tasks end: by half with two kinds or types, and about threefold with ten. Default 256.
    */
   maxBackgroundTasks?: number | undefined;
   /**
