@@ -39,7 +39,11 @@ export class ClusterControl {
     return this.#node.self;
   }
 
-  /** The members that this node knows now. */
+  /**
+   * The members that this node knows now.
+   *
+   * The result is immutable, and is the same object until something changes.
+   */
   get membership(): Membership {
     return this.#node.shell.core.table.snapshot;
   }
@@ -58,13 +62,21 @@ export class ClusterControl {
     return this.#node.situation;
   }
 
-  /** Yields a snapshot, then every change in order. Each loop is a subscription of its own. */
+  /**
+   * Yields a snapshot, then every change in order. Each loop is a subscription of its own.
+   *
+   * If you apply each change to the snapshot with `membership = membership.apply(change)`, you get
+   * `cluster.membership`. All nodes see the statuses of a member in the same order, but not at the same time. A node
+   * that was cut off may skip some, and see a member `removed` that it never saw `leaving`.
+   */
   get events(): AsyncIterable<ClusterEvent> {
     return this.#node.events;
   }
 
   /**
    * Joins the cluster of the node at an address. Retries until it succeeds.
+   *
+   * It also works beside a discovery.
    *
    * @param to a node, an endpoint, or `host:port`
    * @throws JoinError `GAVE_UP` after `maxAttempts`; the signal's reason if it aborts
@@ -105,6 +117,9 @@ export class ClusterControl {
    * Waits until this node is up. If the program uses actors, the method also waits until this node knows the actors
    * that other nodes have already registered. In a rolling update, it also waits until the members know what this node
    * hosts. Rejects with `NODE_GONE` if the node can no longer become up.
+   *
+   * A node that finds no cluster keeps trying. With `withinMs`, the wait rejects with `WAIT_TIMED_OUT`, whose message
+   * says what is missing. Call `system.shutdown()` then.
    */
   joined(options?: WaitOptions): Promise<Member>;
   /** Waits until the member at an address is up. */
@@ -122,6 +137,8 @@ export class ClusterControl {
   /**
    * Waits until each of the given nodes has a status. The statuses `joining` and `up` must match exactly. For any other
    * status, a later status also ends the wait. A node of which only a tombstone is left counts as removed.
+   *
+   * A wait for an address continues when the node there is gone, because a new node can join.
    *
    * @param nodes endpoints, `host:port`, or incarnations
    * @throws ClusterError `WAIT_TIMED_OUT` with the members that were seen, `NODE_GONE` if a node is past the status,
