@@ -9,14 +9,18 @@ const others = files.filter((file) => !forNest.includes(file));
 const reports = [
   // Node.js runs the examples as they are.
   checkExamples(REPOSITORY, others, join(REPOSITORY, ".cache/examples"), { erasableSyntaxOnly: true }),
+  // Most projects have only `strict`, and the compiler then infers other types from optional fields.
+  checkExamples(REPOSITORY, others, join(REPOSITORY, ".cache/examples"), {
+    exactOptionalPropertyTypes: false,
+    noUncheckedIndexedAccess: false,
+  }),
   checkExamples(REPOSITORY, forNest, join(REPOSITORY, ".cache/examples-nestjs"), {
     emitDecoratorMetadata: true,
     experimentalDecorators: true,
     isolatedModules: true,
   }),
 ];
-const examples = reports.reduce((sum, report) => sum + report.examples, 0);
-const problems = reports.flatMap((report) => report.problems);
+const problems = [...new Set(reports.flatMap((report) => report.problems))];
 for (const problem of problems) console.error(problem);
 if (problems.length > 0) {
   console.error(
@@ -24,5 +28,5 @@ if (problems.length > 0) {
   );
   process.exitCode = 1;
 } else {
-  console.log(`${examples} examples in ${files.length} files compile.`);
+  console.log(`The examples in ${files.length} files compile.`);
 }

@@ -40,7 +40,7 @@ export abstract class DistributedActor<Methods extends string = never> {
    * A subclass keeps the constructor and the static fields of its base. If it has its own `static parameters`, it has
    * to include those of its base: `{ ...Device.parameters, dim: […] }`.
    */
-  static with<Names extends string, Base = unknown, Cast = unknown>(
+  static with<Names extends string = never, Base = unknown, Cast = unknown>(
     this: Base,
     ...names: (Names | { readonly queries: readonly Names[] })[]
   ): WithMethods<Base, Names> & Cast {
@@ -107,10 +107,10 @@ export type AnyActor = DistributedActor<string>;
 
 /** The names of the distributed methods of an actor. */
 export type MethodsOf<Actor> = Actor extends {
-  readonly [METHODS]?: infer Names extends string;
+  readonly [METHODS]?: infer Names;
   readonly "~distributed"?: infer Added;
 }
-  ? Names | (keyof NonNullable<Added> & string)
+  ? (Names & string) | (keyof NonNullable<Added> & string)
   : never;
 
 /**
