@@ -121,6 +121,12 @@ export class JobRunner {
     return this.#running.size;
   }
 
+  /** When the oldest run in progress began, by the monotonic clock. */
+  get runningSince(): number | undefined {
+    const [run] = this.#running;
+    return run?.since;
+  }
+
   /** The first time that was missed since the last run began. Also one that waits too long for an unreachable member. */
   get missedSince(): number | undefined {
     const isBlocked = this.#isAnnouncing && this.#isTooLate(this.#announced) && this.#again[0] !== this.#announced;

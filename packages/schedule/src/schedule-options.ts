@@ -47,7 +47,9 @@ export interface ScheduleOptions {
   /**
    * A leaving node aborts the signal of a run, and then waits this long for the run to end. Default 5,000.
    *
-   * Then the node leaves anyway, and `guarantee` decides whether the run is repeated.
+   * Under `gracefulShutdown`, the run first gets as much of `graceMs` as a task does, less this time.
+   *
+   * After the wait, the node leaves anyway, and `guarantee` decides whether the run is repeated.
    */
   readonly stopWithinMs?: number | undefined;
   /**

@@ -16,7 +16,7 @@ declare module "../../kernel/index.js" {
 }
 
 interface DrainedGroup {
-  /** Whether a task, or a worker that will finish, is in progress. */
+  /** Whether a task, a run of a job, or a worker that will finish is in progress. */
   readonly hasFiniteWork: boolean;
   /** Called at each check. */
   drainTasks(): void;
@@ -94,4 +94,9 @@ export class TaskDrain {
     this.#timer?.stop();
     this.#wait?.resolve();
   }
+}
+
+/** Lets other packages add work for which a leaving node waits. */
+export function taskDrainOf(services: ActorServices): Pick<TaskDrain, "groups" | "isWaiting" | "leftMs"> {
+  return services.shared.taskDrain;
 }
