@@ -10,7 +10,7 @@ export class ProcessClock implements Clock, CallOwner {
   pending = 0;
   readonly #queue: TimerQueue;
   readonly #now: () => number;
-  readonly #startsAt: number;
+  readonly #startsAt: () => number;
   readonly #rate: number;
   #state: CallOwner["state"] = "running";
   #held: ScheduledCall[] = [];
@@ -21,11 +21,11 @@ export class ProcessClock implements Clock, CallOwner {
    * @param startsAt the calendar time at the virtual time 0, in milliseconds since 1970
    * @param rate the speed of its monotonic time
    */
-  constructor(queue: TimerQueue, now: () => number, startsAt = 0, rate = 1) {
+  constructor(queue: TimerQueue, now: () => number, startsAt: number | (() => number) = 0, rate = 1) {
     this.#rate = rate;
     this.#queue = queue;
     this.#now = now;
-    this.#startsAt = startsAt;
+    this.#startsAt = typeof startsAt === "number" ? () => startsAt : startsAt;
   }
 
   get state(): CallOwner["state"] {
@@ -37,7 +37,7 @@ export class ProcessClock implements Clock, CallOwner {
   }
 
   wallTime(): number {
-    return this.#startsAt + this.#now();
+    return this.#startsAt() + this.#now();
   }
 
   schedule(delayMs: number, callback: () => void): Timer {

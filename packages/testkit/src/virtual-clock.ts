@@ -11,6 +11,8 @@ const CALLS_A_MS = 1_000_000;
  * sockets.
  */
 const MOMENTS_A_TURN = 1_024;
+/** The last part of a skip passes normally, so that alarms and jobs notice the new date before they are due. */
+const LANDING_MS = 60_000;
 
 /**
  * A clock that advances only on request. Scheduled calls run in order of time, then of scheduling. Promises settle
@@ -27,7 +29,7 @@ export class VirtualClock implements Clock {
   /** The current virtual millisecond, and the number of calls that ran in it. */
   #ms = 0;
   #calls = 0;
-  readonly #startsAt: number;
+  #startsAt: number;
   readonly #outside: ProcessClock;
 
   /** @param startsAt the calendar time at which the virtual time begins. Default: 1 January 2000, 00:00 UTC */
@@ -64,7 +66,12 @@ export class VirtualClock implements Clock {
    * @param rate the speed of its monotonic time and its timers
    */
   process(rate = 1): ProcessClock {
-    return new ProcessClock(this.#queue, () => this.#now, this.#startsAt, rate);
+    return new ProcessClock(
+      this.#queue,
+      () => this.#now,
+      () => this.#startsAt,
+      rate,
+    );
   }
 
   /**
@@ -87,6 +94,18 @@ export class VirtualClock implements Clock {
     } finally {
       stopWatching();
     }
+  }
+
+  /**
+   * Moves the calendar forward by days or years, without simulating the heartbeats in between. Only the last minute passes
+   * as with {@link advance}, so timers, timeouts and `idleMs` see only that minute.
+   *
+   * Alarms that came due before the last minute fire late. Jobs miss such occurrences, so skip to one occurrence at a time.
+   */
+  async skip(ms: number): Promise<void> {
+    if (!Number.isFinite(ms) || ms < 0) throw new RangeError(`skip needs a number of milliseconds from 0, not ${ms}.`);
+    this.#startsAt += Math.max(0, ms - LANDING_MS);
+    await this.advance(Math.min(ms, LANDING_MS));
   }
 
   /**
