@@ -11,6 +11,7 @@ export {
   STORAGE_RULES,
   storageOptionsOf,
   storeOf,
+  warnOfMisplacedStore,
 } from "./definition/type-options.js";
 export type { ClaimMessage, GrantMessage, OwnershipMessage } from "./grants/claim.js";
 export { guardOf, whyGuarded } from "./grants/guard.js";

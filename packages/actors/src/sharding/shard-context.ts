@@ -76,6 +76,10 @@ export class ShardContext implements OwnershipMachineContext {
     return host.protocol.stateName(host.type.name, number);
   }
 
+  mayClaim(): boolean {
+    return this.#shard.host.type.mayClaim?.() !== false;
+  }
+
   mayStart(): boolean {
     return this.#shard.host.mayStart();
   }

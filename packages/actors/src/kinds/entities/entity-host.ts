@@ -8,6 +8,7 @@ import {
   type ShardGroup,
   storageOptionsOf,
   storeOf,
+  warnOfMisplacedStore,
 } from "../../sharding/index.js";
 import type { EntityHostExplanation } from "../extensions/explanations.js";
 import { EntityAdmin } from "./entity-admin.js";
@@ -48,6 +49,7 @@ export class EntityHost {
     const { mayKeep, nodes, ownership, services, shardOf, supervise, type } = context;
     const { member, self } = services.node;
     const { capacity = 1, idleMs = 120_000, maxLive, zone = member(self.id)?.attributes?.zone } = spec;
+    warnOfMisplacedStore(services.node, type, spec, args);
     this.#services = services;
     this.#exposesValues = spec.exposeValues === true;
     this.group = ownership.host({
@@ -79,6 +81,7 @@ export class EntityHost {
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
+      mayClaim: () => !nodes.isGathering,
       workers: supervise && {
         settled: (shard) => this.#supervisor?.settled(shard),
         willFinish: (name) => this.#supervisor?.willFinish(name) === true,
@@ -87,10 +90,11 @@ export class EntityHost {
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive, context.heapShare);
+    const claim = () => this.group.updateAll((machine, now) => machine.proceed(now));
     const host = new Host(services, {
       hostsKey: hostsKey(type),
       isStored: this.group.type.storage?.store !== undefined,
-      offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered),
+      offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered, claim),
     });
     this.withdraw = () => {
       host.leave();

@@ -71,3 +71,21 @@ export function storeOf(
   const why = backend === undefined ? "settings.backend is not set" : `the backend ${backend.name} has no store`;
   throw new ActorError("INVALID_OPTION", `${owner} has store: true, but ${why}. Set one that has, or pass a Store.`);
 }
+
+/** Warns of `host(type, Class, { store: true })`, which passes the options to the constructor, and stores nothing. */
+export function warnOfMisplacedStore(
+  { logger }: ActorRuntimeContext,
+  type: string,
+  { store }: HostStorageOptions,
+  args: readonly unknown[],
+): void {
+  if (
+    store !== undefined ||
+    !args.some((each) => Object.getOwnPropertyDescriptor(Object(each), "store")?.value === true)
+  )
+    return;
+  logger.warn(
+    { type },
+    "store: true is an argument of the constructor, so nothing is stored. Write host(type, { actor, store: true })",
+  );
+}

@@ -38,6 +38,8 @@ export interface OwnershipMachineContext {
    * later. Default: true.
    */
   readonly mayStopUnclaimed?: () => boolean;
+  /** Whether a new claim may begin. Call `proceed` when that changes. Default: true. */
+  readonly mayClaim?: () => boolean;
   /** Whether an instance may start on this node, and on another one. Call `review` when that changes. Default: true. */
   readonly mayStart?: () => boolean;
   readonly mayGrant?: () => boolean;

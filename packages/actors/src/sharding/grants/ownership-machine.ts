@@ -231,6 +231,7 @@ export class OwnershipMachine {
       return;
     }
     if (this.phase === "idle") {
+      if (this.#context.mayClaim?.() === false) return;
       if (now < this.#notBefore) {
         this.#wakeAt(this.#notBefore);
         return;
