@@ -1,6 +1,6 @@
-import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, stderrLogger } from "@rollcall/cluster";
 import { testIsolation } from "@rollcall/cluster/internal";
-import { canonicalHost, type Random } from "@rollcall/core";
+import { canonicalHost, checkOptionNames, type Random } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { requireSameVersion } from "@rollcall/core/internal";
 import type { Lease } from "@rollcall/core/lease";
@@ -44,6 +44,22 @@ export interface SimulatedClusterOptions
   readonly configure?: (settings: ClusterSettings) => void;
 }
 
+const OPTION_NAMES = [
+  "seed",
+  "discovery",
+  "leases",
+  "backend",
+  "startsAt",
+  "configure",
+  "latencyMs",
+  "loss",
+  "retransmits",
+  "maxUnsentBytes",
+  "trace",
+  "lagMs",
+  "ttlMs",
+] satisfies (keyof SimulatedClusterOptions)[];
+
 /** Runs real `ClusterSystem`s in one process, in virtual time, on a simulated network. */
 export class SimulatedCluster implements AsyncDisposable {
   readonly clock: VirtualClock;
@@ -66,6 +82,8 @@ export class SimulatedCluster implements AsyncDisposable {
   #started = 0;
 
   constructor(options: SimulatedClusterOptions = {}) {
+    // A subclass may pass its own options on.
+    if (new.target === SimulatedCluster) checkOptionNames("SimulatedCluster", options, OPTION_NAMES, stderrLogger);
     this.#options = options;
     const { seed = 1 } = options;
     const clock = new VirtualClock(options.startsAt);

@@ -1,3 +1,4 @@
+import { ClusterError } from "@rollcall/membership";
 import type { ClusterSettings } from "../settings.js";
 
 /** The settings that a backend can fill. */
@@ -30,6 +31,13 @@ export async function assignedBy(
   configure: (settings: ClusterSettings) => unknown,
   settings: ClusterSettings,
 ): Promise<Set<Filled>> {
+  if (typeof configure !== "function") {
+    const example = "(settings) => { settings.node.port = 7337; }";
+    throw new ClusterError(
+      "INVALID_SETTING",
+      `The second argument of ClusterSystem.start has to be a function, such as ${example}`,
+    );
+  }
   const assigned = new Set<Filled>();
   const watched = FILLED.map((path) => {
     const [group, name] = placeOf(settings, path);

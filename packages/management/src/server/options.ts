@@ -141,11 +141,24 @@ const RULES: OptionRules<ManagementOptions> = {
   },
 };
 
-/** @throws ClusterError `INVALID_SETTING` */
-export function readManagementOptions(owner: string, system: ClusterSystem, given: ManagementOptions): CompleteOptions {
+/**
+ * @param ownNames further options, which the owner reads itself
+ * @throws ClusterError `INVALID_SETTING`
+ */
+export function readManagementOptions(
+  owner: string,
+  system: ClusterSystem,
+  given: ManagementOptions,
+  ownNames: readonly string[] = [],
+): CompleteOptions {
   requireSameVersion("@rollcall/management", system);
   const invalid = (message: string) => new ClusterError("INVALID_SETTING", `${owner}: ${message}`);
-  checkOptionNames(owner, given, Object.keys(RULES), (message) => new ClusterError("INVALID_SETTING", message));
+  checkOptionNames(
+    owner,
+    given,
+    [...ownNames, ...Object.keys(RULES)],
+    (message) => new ClusterError("INVALID_SETTING", message),
+  );
   const refuse = (name: string, what: string, shown: string) =>
     invalid(`${name} has to be ${what}${shown && `, not ${shown}`}.`);
   checkValues(given, RULES, refuse);

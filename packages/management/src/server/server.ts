@@ -40,7 +40,7 @@ export async function managementServer(
   options: ManagementServerOptions = {},
 ): Promise<ManagementServer> {
   const { host = "127.0.0.1", port = MANAGEMENT_PORT, ...others } = options;
-  const complete = readManagementOptions("managementServer", system, others);
+  const complete = readManagementOptions("managementServer", system, others, ["host", "port"]);
   const server = detached(() => createServer({ headersTimeout: 10_000, requestTimeout: 10_000 }));
   server.maxConnections = 1_000;
   // `gracefulShutdown` leaves it open for probes and metrics.

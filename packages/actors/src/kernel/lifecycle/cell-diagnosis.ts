@@ -29,7 +29,8 @@ export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waited
   const isCrowded = cell.isOverloaded && (cell.runningMs ?? 0) < waitedMs / 2;
   if (isCrowded) return `The actor gets more calls than it can handle${line}. ${LESS_LOAD}`;
   if (isHookRunning) return `The actor is still ${cell.isStopping ? "stopping" : "starting"}.`;
-  const advice = "If that waits for this actor, or for one that waits for it, make one of them reentrant.";
+  const advice =
+    "Give a timeout to whatever that method awaits. If it waits for this actor, or for one that waits for it, make one of them reentrant.";
   return `The actor is still handling ${cell.current}${line}. ${advice}`;
 }
 
