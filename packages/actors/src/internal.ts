@@ -20,7 +20,6 @@ export type * from "./kinds/extensions/explanations.js";
 export { hostedSingleton } from "./kinds/singletons/singletons.js";
 export { OWNERSHIP_LIMITS, storeOf } from "./sharding/definition/type-options.js";
 export { type ReadinessChecks, ReadinessGate } from "./sharding/hosts/readiness-gate.js";
-export { taskDrainOf } from "./sharding/moves/task-drain.js";
 export type { TroubledKey } from "./sharding/repairs/actor-failures.js";
 export {
   type EntityInspection,

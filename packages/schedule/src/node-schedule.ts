@@ -1,7 +1,7 @@
 import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
 import type { JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
-import { hostedSingleton, taskDrainOf } from "@rollcall/cluster/internal";
+import { hostedSingleton } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunResult, toNote, toText } from "./progress.js";
@@ -26,8 +26,6 @@ export class NodeSchedule {
   #withdraw = () => {};
   #fencedAt = Number.NEGATIVE_INFINITY;
   #stopping: Promise<void> | undefined;
-  /** When the node began to wait for its tasks, in order to leave. */
-  #waitsSince: number | undefined;
 
   constructor(services: ActorRuntime, definition: Definition) {
     this.#services = services;
@@ -40,7 +38,6 @@ export class NodeSchedule {
         isBusy: () => (this.#runner?.running ?? 0) > 0,
         mayReturn: () => !this.#known?.unfinished?.length || !services.singletons.isHostedElsewhere(this.singleton),
       });
-    taskDrainOf(services).groups.add(this);
     this.read();
   }
 
@@ -53,6 +50,10 @@ export class NodeSchedule {
     return this.#stopping !== undefined;
   }
 
+  get runningSince(): number | undefined {
+    return this.#runner?.runningSince;
+  }
+
   get lastRun(): Date | undefined {
     return this.#known?.last === undefined ? undefined : new Date(this.#known.last);
   }
@@ -62,20 +63,6 @@ export class NodeSchedule {
     const now = wallTime(this.#services.node.clock);
     const next = this.#definition.times.after(Math.max(now, this.#after(now) ?? now));
     return next === undefined ? undefined : new Date(next);
-  }
-
-  /**
-   * Whether a node that shuts down should wait for a run. The wait leaves `stopWithinMs` for the abort. Runs that begin
-   * during the wait do not prolong it, because a frequent job would always use all of the time.
-   */
-  get hasFiniteWork(): boolean {
-    const since = this.#runner?.runningSince;
-    if (since === undefined || since > (this.#waitsSince ?? Infinity)) return false;
-    return taskDrainOf(this.#services).leftMs > this.#definition.options.stopWithinMs;
-  }
-
-  drainTasks(): void {
-    if (taskDrainOf(this.#services).isWaiting) this.#waitsSince ??= this.#services.node.clock.now();
   }
 
   /** Runs the job on this node from now on. @param handedOver undefined at first, and after a crash */
@@ -174,7 +161,6 @@ export class NodeSchedule {
   stop(): Promise<void> {
     this.#stopping ??= Promise.resolve().then(async () => {
       await this.#services.singletons.unhost(this.singleton, true);
-      taskDrainOf(this.#services).groups.delete(this);
       this.#withdraw();
       this.#lock?.close();
     });

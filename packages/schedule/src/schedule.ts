@@ -96,8 +96,10 @@ export function schedule(
     { actor: ScheduleActor, allocation: onOldest(), hookTimeoutMs },
     entry,
   );
+  const host = hostedSingleton(services.singletons, entry.singleton);
+  host?.waitForRuns(() => entry.runningSince, resolved.stopWithinMs);
   // An occurrence that fails on a broken release is lost, and one that waits for a healthy host only runs late.
-  hostedSingleton(services.singletons, entry.singleton)?.canWait(Math.min(resolved.lateMs / 2, LONGEST_WAIT_MS));
+  host?.canWait(Math.min(resolved.lateMs / 2, LONGEST_WAIT_MS));
   services.singletons.onNote(entry.singleton, (note) => entry.read([note]));
   if (!schedules.has(name)) services.onAdvertised(progressKey(name), () => schedules.get(name)?.read());
   schedules.set(name, entry);

@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { sleep } from "@rollcall/core";
-import { expect, it } from "vitest";
-import { JobWorld } from "./support/job-world.js";
+import { describe, expect, it } from "vitest";
+import { eachSecond, JobWorld } from "./support/job-world.js";
 
 /** Lets the node of the first run leave within 30 s, as `gracefulShutdown` does. @returns how long that took */
 async function leaveDuringRun(world: JobWorld): Promise<number> {
@@ -45,4 +45,44 @@ it("runs that begin during the wait do not prolong it", async () => {
   await using world = new JobWorld("* * * * * *", { overlap: true });
   world.work = () => sleep(world.clock, 2_500);
   expect(await leaveDuringRun(world)).toBeLessThan(6_000);
+});
+
+describe.each([{}, { store: true as const }])("a deploy of a new version, with %j,", (options) => {
+  async function startVersion(world: JobWorld, version: string): Promise<ClusterSystem> {
+    const system = await world.start({
+      configure: (settings) => {
+        settings.node.version = version;
+        settings.leadership.minimumMembers = 1;
+      },
+    });
+    world.host(system);
+    return system;
+  }
+
+  it.each(["stays", "leaves"])("moves the job after its run if the old node %s", async (fate) => {
+    await using world = new JobWorld("* * * * *", options, { backend: true });
+    const wasAborted: boolean[] = [];
+    world.work = ({ signal }) => sleep(world.clock, 15_000).then(() => wasAborted.push(signal.aborted));
+    const old = await startVersion(world, "1");
+    await world.clock.until(() => world.runs.length > 0, 120_000);
+    const next = await startVersion(world, "2");
+    await world.clock.advance(3_000);
+    if (fate === "leaves") void Reflect.get(old, "stopping").leave(60_000);
+    await world.clock.advance(80_000);
+    expect(wasAborted).toEqual([false, false]);
+    expect(world.runs.map(({ on }) => [old, next].indexOf(on))).toEqual([0, 1]);
+  });
+
+  it("misses no occurrence of a job that always has a run in progress", async () => {
+    await using world = new JobWorld("* * * * * *", { ...options, overlap: true }, { backend: true });
+    world.work = () => sleep(world.clock, 2_500);
+    const old = await startVersion(world, "1");
+    await world.clock.advance(10_000);
+    const next = await startVersion(world, "2");
+    await world.clock.advance(90_000);
+    await world.clock.settle(Reflect.get(old, "stopping").leave(60_000));
+    await world.clock.advance(5_000);
+    expect(world.times).toEqual(eachSecond(String(world.times[0]), String(world.times.at(-1))));
+    expect(world.runs.at(-1)?.on === next).toBe(true);
+  });
 });

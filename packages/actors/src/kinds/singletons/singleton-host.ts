@@ -47,6 +47,7 @@ export class SingletonHost {
   readonly #failedStarts: FailedStarts;
   /** Why the allocation failed. */
   #problem: string | undefined;
+  #hasRun = () => false;
 
   constructor(
     name: string,
@@ -86,6 +87,7 @@ export class SingletonHost {
       single: {
         name: instanceName(name),
         mayHideState: () => "onPassivate" in actor.prototype && context.hasOldMembers(),
+        hasRun: () => this.#hasRun(),
         onServing: (isServing) => this.#register(isServing, shape.key),
         onFailedStart: () => this.#failedToStart(),
       },
@@ -108,6 +110,18 @@ export class SingletonHost {
   /** The instance has failed at its work. That may be a bug of this release, so a host of another version gets it. */
   failedAtWork(): void {
     if (this.#accepts(this.#hostsOfOtherVersions())) this.state.setFault("version");
+  }
+
+  /**
+   * Lets planned moves and shutdowns wait for the runs of a job. A move because of a fault does not wait.
+   *
+   * @param runningSince returns when the oldest run in progress began
+   */
+  waitForRuns(runningSince: () => number | undefined, stopWithinMs: number): void {
+    this.#hasRun = () => {
+      const since = this.state.fault === undefined && !this.isCordoned ? runningSince() : undefined;
+      return since !== undefined && this.#context.runtime.shared.taskDrain.hasTimeFor(since, stopWithinMs);
+    };
   }
 
   /** See {@link Host.canWait}. */

@@ -135,6 +135,7 @@ export class Activation {
   get finiteWork(): string | undefined {
     if (this.cell.isStopping) return undefined;
     if (this.stored?.hasTasks) return "onTask";
+    if (this.#shard.host.type.single?.hasRun?.()) return "a run";
     return this.task !== undefined && this.#shard.host.type.workers?.willFinish?.(this.name) ? "run" : undefined;
   }
 

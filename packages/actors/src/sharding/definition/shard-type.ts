@@ -63,4 +63,6 @@ export interface SingleActor {
   readonly onFailedStart?: () => void;
   /** See `OwnershipMachineContext.mayHideState`. */
   readonly mayHideState: () => boolean;
+  /** Whether the actor is a job with a run that a planned move or a shutdown has to wait for. */
+  readonly hasRun?: () => boolean;
 }

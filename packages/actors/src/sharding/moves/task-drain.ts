@@ -33,7 +33,7 @@ export class TaskDrain {
   readonly groups = new Set<DrainedGroup>();
   readonly #services: ActorServices;
   #timer: DeadlineTimer | undefined;
-  #wait: { readonly until: number; readonly resolve: () => void } | undefined;
+  #wait: { readonly since: number; readonly until: number; readonly resolve: () => void } | undefined;
 
   constructor(services: ActorServices) {
     this.#services = services;
@@ -46,6 +46,14 @@ export class TaskDrain {
 
   get leftMs(): number {
     return (this.#wait?.until ?? Infinity) - this.#services.node.clock.now();
+  }
+
+  /**
+   * Whether this node has time for the run of a job. The wait leaves `stopWithinMs` for the abort. Runs that begin during
+   * the wait do not prolong it, because a frequent job would always use all of the time.
+   */
+  hasTimeFor(runningSince: number, stopWithinMs: number): boolean {
+    return runningSince <= (this.#wait?.since ?? Infinity) && this.leftMs > stopWithinMs;
   }
 
   /** From now on, new tasks begin on other nodes. */
@@ -66,7 +74,7 @@ export class TaskDrain {
     const withinMs = deadline === Infinity ? WITHOUT_DEADLINE_MS : Math.round(leftMs - reserveMs);
     logger.info({ withinMs }, "this node leaves when its tasks have ended");
     return new Promise((resolve) => {
-      this.#wait = { until: clock.now() + withinMs, resolve };
+      this.#wait = { since: clock.now(), until: clock.now() + withinMs, resolve };
       this.begin();
     });
   }
@@ -94,9 +102,4 @@ export class TaskDrain {
     this.#timer?.stop();
     this.#wait?.resolve();
   }
-}
-
-/** Lets other packages add work for which a leaving node waits. */
-export function taskDrainOf(services: ActorServices): Pick<TaskDrain, "groups" | "isWaiting" | "leftMs"> {
-  return services.shared.taskDrain;
 }
