@@ -100,7 +100,8 @@ export interface ClusterSettings extends MembershipSettings {
    * secret.
    *
    * A secret has at most 1,024 bytes. It has to be random, because one recorded handshake lets an attacker test guesses
-   * offline. A string is not trimmed. The node warns of a placeholder that was not expanded, which works as a secret
+   * offline. Only the value of those variables is trimmed.
+   * The node warns of a placeholder that was not expanded, which works as a secret
    * but is easy to guess. Default: none, and any process that reaches the port can join.
    */
   secret: Secret | undefined;

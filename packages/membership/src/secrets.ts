@@ -10,8 +10,8 @@ import { invalidSetting } from "./cluster-error.js";
  * lines. An empty variable counts as missing. Spaces and quotes around a secret do not count. If a part is too short
  * for a secret, the whole value is one secret. A placeholder that was not expanded is easy to guess, so the node warns.
  *
- * Without a backend, assign `process.env.ROLLCALL_SECRET?.split(",") ?? []`. If the variable is missing, the node then
- * refuses to start.
+ * Without a backend, assign `process.env.ROLLCALL_SECRET`, which is then read in the same way. If the variable is
+ * missing, the node refuses to listen beyond loopback.
  */
 export type Secret = OneSecret | readonly OneSecret[];
 

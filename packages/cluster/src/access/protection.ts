@@ -42,9 +42,9 @@ export interface Protection {
 /** Reads the secrets. @throws ClusterError `INVALID_SETTING` */
 export async function readAccessRules(settings: ClusterSettings, backend?: UsedBackend): Promise<AccessRules> {
   const { secret, tls } = settings;
-  const variable = backend?.secretVariable;
+  const isFromVariable = backend?.secretVariable !== undefined || secret === process.env.ROLLCALL_SECRET;
   const given = await readSecrets(secret ?? []);
-  const value = variable !== undefined && typeof given[0] === "string" ? given[0] : undefined;
+  const value = isFromVariable && typeof given[0] === "string" ? given[0] : undefined;
   const secrets = value === undefined ? given : secretsIn(value);
   return {
     secrets,

@@ -15,7 +15,8 @@ export function warnIfJoining(node: NodeParts, logger: Logger): void {
   const { code, message: situation } = node.situation;
   const { host, bindHost = host } = node.settings.node;
   const alone = isLoopback(host) && !isLoopback(bindHost) ? LOOPBACK_ADVICE : ALONE_ADVICE;
-  const advice = code === "NOBODY_FOUND" ? alone : undefined;
+  // A refused node that ran alone would be a second cluster.
+  const advice = code === "NOBODY_FOUND" && denialOf(node) === undefined ? alone : undefined;
   logger.warn({ situation, join, ...(advice && { advice }) }, "this node is not up yet");
 }
 
