@@ -11,7 +11,7 @@ import { Processes } from "./lib/processes.ts";
 import { verdicts } from "./lib/verdicts.ts";
 
 const NODE = new URL("entities/many-keys-node.ts", import.meta.url);
-/** The memory of an entity in docs/evidence/entities.md. */
+/** The memory of an entity without fields, with which each run is compared. */
 const RECORDED_BYTES = 496;
 
 const OPTIONS = {

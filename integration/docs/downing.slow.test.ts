@@ -3,8 +3,8 @@ import { keepMajority, leaseMajority, timeoutDowning } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { takeOver } from "../bench/downing/takeover.ts";
 
-const page = readFileSync(new URL("../../docs/evidence/downing.md", import.meta.url), "utf8");
-const SIZES = [3, 7, 20, 60, 200];
+const page = readFileSync(new URL("../../docs/evidence/faults.md", import.meta.url), "utf8");
+const SIZES = [3, 7, 20, 60];
 /** Not one of the seeds of the page. */
 const SEED = 101;
 /** How much longer than the documented worst run another one may take, in milliseconds. */

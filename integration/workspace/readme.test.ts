@@ -7,3 +7,15 @@ it("the README links to the README of every adapter", () => {
   const text = readFileSync(join(REPOSITORY, "README.md"), "utf8");
   expect(adapterNames().filter((name) => !text.includes(`]: adapters/${name}/README.md`))).toEqual([]);
 });
+
+it("each figure of the README stands on the page of evidence that its paragraph links to", () => {
+  const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
+  const numbersIn = (text: string): string[] => text.match(/\d+(?:[.,]\d+)*/g) ?? [];
+  const paragraphs = read("README.md").split("\n\n");
+  const figures = paragraphs.flatMap((text) => {
+    const page = /docs\/evidence\/\w+\.md/.exec(text)?.[0];
+    return page === undefined ? [] : numbersIn(text).map((number) => ({ page, number }));
+  });
+  expect(figures.length).toBeGreaterThan(20);
+  expect(figures.filter(({ number, page }) => !numbersIn(read(page)).includes(number))).toEqual([]);
+});
