@@ -24,6 +24,7 @@ describe.each([3, 20, 60])("the evidence page about downing, for %i nodes", (siz
     const { downMs, startedMs, stoppedMs } = await takeOver(size, strategy(), "cut off", SEED);
     expect(stoppedMs).toBeLessThan(startedMs);
     expect(downMs).toBeLessThan(limitMs);
+    expect(startedMs).toBeLessThan(downMs + TOLERANCE_MS);
     expect(stoppedMs).toBeLessThan(documented(strategy, "the old one has stopped after", size) + TOLERANCE_MS);
     expect(startedMs).toBeLessThan(documented(strategy, "the next one runs after", size) + TOLERANCE_MS);
   });
