@@ -47,7 +47,8 @@ export interface ScheduleOptions {
   /**
    * A leaving node aborts the signal of a run, and then waits this long for the run to end. Default 5,000.
    *
-   * Under `gracefulShutdown`, the run first gets as much of `graceMs` as a task does, less this time.
+   * If you set this option, the signal aborts at once. Otherwise a planned move first waits for the run, and so does
+   * `gracefulShutdown`, as far as `graceMs` allows.
    *
    * After the wait, the node leaves anyway, and `guarantee` decides whether the run is repeated.
    */

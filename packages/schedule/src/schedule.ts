@@ -97,7 +97,8 @@ export function schedule(
     entry,
   );
   const host = hostedSingleton(services.singletons, entry.singleton);
-  host?.waitForRuns(() => entry.runningSince, resolved.stopWithinMs);
+  // A program that sets the option has limited the whole wait.
+  if (options.stopWithinMs === undefined) host?.waitForRuns(() => entry.runningSince, resolved.stopWithinMs);
   // An occurrence that fails on a broken release is lost, and one that waits for a healthy host only runs late.
   host?.canWait(Math.min(resolved.lateMs / 2, LONGEST_WAIT_MS));
   services.singletons.onNote(entry.singleton, (note) => entry.read([note]));

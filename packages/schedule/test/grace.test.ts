@@ -29,7 +29,7 @@ it.each([{}, { store: true as const }])(
 it.each([5_000, 18_000])(
   "a run that outlasts the grace period still gets %i ms after its abort",
   async (stopWithinMs) => {
-    await using world = new JobWorld("* * * * *", { stopWithinMs });
+    await using world = new JobWorld("* * * * *", stopWithinMs === 5_000 ? {} : { stopWithinMs });
     let hasEnded = false;
     world.work = async ({ signal }) => {
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
