@@ -17,6 +17,10 @@ it("postgresBackend names the option of pg that stands in for url", () => {
   expect(() => postgresBackend({ connectionString: "postgres://" } as never)).toThrow("has no option connectionString");
 });
 
+it("postgresBackend asks for the option url if it gets a string", () => {
+  expect(() => postgresBackend("postgres://" as never)).toThrow("unless pool is");
+});
+
 it("managementServer offers its own options for a misspelt one", async () => {
   await using world = new SimulatedCluster();
   await expect(managementServer(await world.start(), { prot: 1 } as never)).rejects.toThrow(/\bport\b/);

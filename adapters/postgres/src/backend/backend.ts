@@ -34,7 +34,7 @@ const LEASE_TIMEOUT_MS = POSTGRES_LEASE_DEFAULTS.ttlMs / 6;
  * @throws DiscoveryError `INVALID_OPTION`, naming the option. The start of the system throws it for invalid values
  */
 export function postgresBackend(options: PostgresBackendOptions): Backend {
-  checkOptionNames(OWNER, Object(options), NAMES);
+  if (typeof options === "object") checkOptionNames(OWNER, { ...options }, NAMES);
   const advice = "given, unless pool is. Check that its environment variable is set";
   requireOption(OWNER, "url", Boolean(Object(options).url || Object(options).pool), advice);
   const { service, ...shared } = options as PostgresBackendOptions &
