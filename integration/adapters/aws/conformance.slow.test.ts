@@ -1,6 +1,6 @@
 import { cloudMapDiscovery, ec2Discovery, ecsDiscovery } from "@rollcall/aws";
 import { discoveryConformance, faultProxy } from "@rollcall/conformance";
-import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
+import { onlyGroups, runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { INSTANCES, MACHINES, startAws, TASKS } from "./registry.ts";
 
 const READS = "the adapter only reads";
@@ -20,7 +20,9 @@ for (const [create, kind, without] of [
   [ec2Discovery, MACHINES, { metadata: "the keys of tags get a prefix", ports: "all instances have one port" }],
   [cloudMapDiscovery, INSTANCES, {}],
 ] as const) {
-  discoveryConformance(runner, {
+  // All three share the code that polls and connects.
+  const differing = onlyGroups("identity", "listings", "changes", "credentials", "malformed records");
+  discoveryConformance(kind === TASKS ? runner : differing, {
     name: create.name,
     has: ["idle", "options"],
     without: { announce: READS, listsItself: READS, forget: READS, ...without },

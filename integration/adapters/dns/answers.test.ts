@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { DnsmasqServer, DOMAIN, findDnsmasq } from "../../harness/servers/dns/dnsmasq.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { nameServers } from "./name-servers.ts";
+import { bind, otherNameServers } from "./name-servers.ts";
 import { addressRecord, BROKEN_ZONE, serviceRecord, ZONE, type ZoneServer } from "./zone-server.ts";
 
 /** Long enough for 600 queries on a busy machine: some servers do not send the addresses of 300 records along. */
@@ -14,7 +14,7 @@ const SHORT = { minPollMs: 50, maxPollMs: 100 } as const;
 const numbersTo = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
 const addressOf = (number: number) => `10.77.${number >> 8}.${number & 255}`;
 
-describe.each(nameServers)("$name", ({ name, start }) => {
+describe.each([bind, ...(await otherNameServers())])("$name", ({ name, start }) => {
   if (start === undefined) return it.skip(`${name} answers`);
   let server: ZoneServer;
   beforeAll(async () => {

@@ -19,12 +19,12 @@ async function kind<T extends Found>(
   return { name: title, start: found && (() => start(found)) };
 }
 
-/** The servers whose zone can be changed at runtime. */
-export const nameServers: readonly NameServerKind[] = await Promise.all([
-  kind(["bind", "BIND"], findBind, BindServer.start),
-  kind(["knot", "Knot"], findKnot, KnotServer.start),
-  kind(["coredns", "CoreDNS"], findCoreDns, CoreDnsServer.start),
-]);
-
 /** BIND keeps every change when it is killed. */
-export const [bind] = nameServers as readonly [NameServerKind, ...NameServerKind[]];
+export const bind = await kind(["bind", "BIND"], findBind, BindServer.start);
+
+/** The other servers whose zone can be changed at runtime. */
+export const otherNameServers = () =>
+  Promise.all([
+    kind(["knot", "Knot"], findKnot, KnotServer.start),
+    kind(["coredns", "CoreDNS"], findCoreDns, CoreDnsServer.start),
+  ]);

@@ -1,8 +1,7 @@
-import { discoveryConformance, faultProxy, type PassOptions } from "@rollcall/conformance";
+import { type ConformanceRunner, discoveryConformance, faultProxy, type PassOptions } from "@rollcall/conformance";
 import { etcdDiscovery } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
 import * as vitest from "vitest";
-import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { startProxy } from "./grpc-proxy.ts";
@@ -17,11 +16,8 @@ export interface Variant {
   readonly withProxy?: boolean;
 }
 
-/**
- * Runs the conformance suite with one version of etcd. Each version needs its own test file, because the suite
- * measures the heap of the process.
- */
 export async function etcdConformance(
+  runner: ConformanceRunner,
   { name, program }: EtcdVersion,
   { withClient = false, withProxy = false }: Variant = {},
 ): Promise<void> {
@@ -66,7 +62,7 @@ export async function etcdConformance(
         door,
       };
     },
-    without: { order: "keys are ordered", credentials: "the server has no users; faults.test.ts has" },
+    without: { order: "keys are ordered", credentials: "the server has no users; the fault matrix has" },
     async dispose() {
       client.close();
       await server[Symbol.asyncDispose]();

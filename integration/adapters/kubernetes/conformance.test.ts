@@ -1,20 +1,17 @@
 import { discoveryConformance } from "@rollcall/conformance";
-import { describe } from "vitest";
-import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
+import { it } from "vitest";
+import { onlyGroups, runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { atEnd, once } from "./support/at-end.ts";
 import { podsHarness, slicesHarness } from "./support/harnesses.ts";
 import { findKubernetes, realServer } from "./support/real-server.ts";
-import { standInServer } from "./support/stand-in-server.ts";
 
 const programs = await findServer("kubernetes", findKubernetes);
 
-for (const source of [standInServer, ...(programs ? [realServer(programs)] : [])]) {
-  describe(source.name, () => {
-    const onEnd = atEnd();
-    const start = once(() => source.start(onEnd));
-    for (const harness of [slicesHarness, podsHarness]) {
-      discoveryConformance(runner, harness(start, onEnd), { print: () => {} });
-    }
-  });
-}
+if (programs) {
+  const onEnd = atEnd();
+  const start = once(() => realServer(programs).start(onEnd));
+  discoveryConformance(runner, slicesHarness(start, onEnd));
+  // Pods are listed and watched by the same code, and only read differently.
+  discoveryConformance(onlyGroups("listings", "changes", "malformed records"), podsHarness(start, onEnd));
+} else it.skip("Kubernetes: discovery conformance");

@@ -1,15 +1,15 @@
-import { faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
+import { type ConformanceRunner, faultProxy, leaseConformance, type PassOptions } from "@rollcall/conformance";
 import { etcdLease } from "@rollcall/etcd";
 import { seededRandom } from "@rollcall/testkit";
 import { Etcd3 } from "etcd3";
 import * as vitest from "vitest";
-import { runner } from "../../../packages/conformance/test/support/vitest-runner.ts";
 import { Authority } from "../../harness/certificates.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
 import { tlsFront } from "../../harness/tls-front.ts";
+import type { Variant } from "./conformance.ts";
 import { EtcdClient } from "./etcd-client.ts";
 import { startProxy } from "./grpc-proxy.ts";
-import { etcdNew, etcdOld } from "./versions.ts";
+import type { EtcdVersion } from "./versions.ts";
 
 /** Long enough for a busy machine, as a request may take a quarter of it. */
 const TTL_MS = 12_000;
@@ -17,18 +17,15 @@ const ROOT = { username: "root", password: "root-of-a-test" };
 const READER = { username: "reader", password: "password-of-reader" };
 const WRITER = { username: "writer", password: "password-of-writer" };
 
-const [old, latest] = [await etcdOld(), await etcdNew()];
-const variants = [
-  { ...old, withClient: false, withProxy: false },
-  { ...latest, withClient: true, withProxy: false },
-  // With users, the proxy of the latest version renews no lease, also for etcdctl: it sends renewals without the token.
-  { ...old, name: `${old.name} through the gRPC proxy`, withClient: false, withProxy: true },
-];
-for (const { name: version, program, withClient, withProxy } of variants) {
-  const name = withClient ? `${version} with a client of etcd3` : version;
+export async function etcdLeaseConformance(
+  runner: ConformanceRunner,
+  { name: version, program }: EtcdVersion,
+  { withClient = false, withProxy = false }: Variant = {},
+): Promise<void> {
+  const name = `${version}${withClient ? " with a client of etcd3" : ""}${withProxy ? " through the gRPC proxy" : ""}`;
   if (program === undefined) {
     vitest.it.skip(`${name}: lease conformance`);
-    continue;
+    return;
   }
   // The usual cost of a password would keep a busy machine occupied for seconds when all rivals log in at once.
   const server = await EtcdServer.start(program, { flags: ["--bcrypt-cost", "4"] });

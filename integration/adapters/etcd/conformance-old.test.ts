@@ -1,4 +1,0 @@
-import { etcdConformance } from "./conformance.ts";
-import { etcdOld } from "./versions.ts";
-
-await etcdConformance(await etcdOld());

@@ -1,4 +1,0 @@
-import { etcdConformance } from "./conformance.ts";
-import { etcdNew } from "./versions.ts";
-
-await etcdConformance(await etcdNew(), { withProxy: true });

@@ -1,4 +1,0 @@
-import { mysql } from "../programs.ts";
-import { discoverySuite } from "../suites.ts";
-
-await discoverySuite(mysql);
