@@ -20,6 +20,11 @@ const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 const kubernetes = await findServer("kubernetes", findKubernetes);
 const etcd = (await etcdNew()).program;
 
+/** The rules are the same for all backends. This incident uses the listing, the lease and the record of each. */
+const TAKEOVER = "the only machine loses its network, and is replaced";
+/** With PostgreSQL, the takeover runs for each change. */
+const OTHERS = (Object.keys(INCIDENTS) as IncidentName[]).filter((name) => name !== TAKEOVER);
+
 describe.for([
   ["postgres", postgres && postgresRegistry(postgres)],
   ["mysql", mariadb && mysqlRegistry(mariadb)],
@@ -30,6 +35,6 @@ describe.for([
   ["kubernetes", kubernetes && kubernetesRegistry(kubernetes)],
 ] as const)("with %sBackend", ([name, registry]) => {
   describe.skipIf(!namespaces || !registry)("processes", () => {
-    playIncidents(name, () => registry as Registry, Object.keys(INCIDENTS) as IncidentName[]);
+    playIncidents(name, () => registry as Registry, name === "postgres" ? OTHERS : [TAKEOVER]);
   });
 });

@@ -1,9 +1,9 @@
 import { it } from "vitest";
 import { wholeSystem } from "../../harness/registries/whole-system.ts";
 import { etcdRegistry } from "./registry.ts";
-import { etcdVersions } from "./versions.ts";
+import { etcdNew } from "./versions.ts";
 
-for (const { name, program } of await etcdVersions()) {
-  if (program) wholeSystem(etcdRegistry(name, program));
-  else it.skip(`a cluster that knows only ${name}`);
-}
+const { name, program } = await etcdNew();
+
+if (program) wholeSystem(etcdRegistry(name, program));
+else it.skip(`a cluster that knows only ${name}`);

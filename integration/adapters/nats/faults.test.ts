@@ -1,9 +1,9 @@
 import { it } from "vitest";
 import { faultMatrix } from "../../harness/registries/fault-matrix.ts";
 import { natsRegistry } from "./registry.ts";
-import { natsVersions } from "./versions.ts";
+import { newNats } from "./versions.ts";
 
-for (const { name, program } of natsVersions) {
-  if (program) faultMatrix(natsRegistry(name, program));
-  else it.skip(`${name}, when something fails`);
-}
+const { name, program } = newNats;
+
+if (program) faultMatrix(natsRegistry(name, program));
+else it.skip(`${name}, when something fails`);

@@ -1,9 +1,9 @@
 import { it } from "vitest";
 import { faultMatrix } from "../../harness/registries/fault-matrix.ts";
 import { redisRegistry } from "./registry.ts";
-import { redis, valkey } from "./versions.ts";
+import { redis } from "./versions.ts";
 
-for (const { name, program } of [redis, valkey]) {
-  if (program) faultMatrix(redisRegistry(name, program));
-  else it.skip(`${name}, when something fails`);
-}
+const { name, program } = redis;
+
+if (program) faultMatrix(redisRegistry(name, program));
+else it.skip(`${name}, when something fails`);

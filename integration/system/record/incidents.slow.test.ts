@@ -11,9 +11,5 @@ const postgres = await findServer("postgres", findPostgres);
 describe.skipIf(!namespaces || !postgres)("processes with postgresBackend", () => {
   playIncidents("postgres", () => postgresRegistry(postgres as Postgres), [
     "the only machine loses its network, and is replaced",
-    "the only machine, with two containers, loses its network and is replaced",
-    "all of three machines are replaced",
-    "a new process is filtered while the old one drains",
-    "a deploy changes the secret",
   ]);
 });
