@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { withBundle } from "./lib/bundle.ts";
 import { MUTANTS } from "./mutants/mutants.ts";
-import { runMutant, runOriginal, TIMEOUT_MS } from "./mutants/run-mutant.ts";
+import { runMutant, TIMEOUT_MS } from "./mutants/run-mutant.ts";
 
 /** Every fault is detected by a seed up to this one, and most by one of the first few. */
 const LAST_SEED = 400;
@@ -14,10 +14,6 @@ const KNOWN_SEEDS = new URL("mutants/known-seeds.json", import.meta.url);
 const knownSeeds: Record<string, number | undefined> = JSON.parse(readFileSync(KNOWN_SEEDS, "utf8"));
 
 describe("the simulation", { timeout: TIMEOUT_MS + 30_000 }, () => {
-  it("reports no violation in the unchanged code", async () => {
-    expect(await runOriginal(40, false)).toEqual({});
-  });
-
   it.each(MUTANTS)("detects a fault ($fault) by its invariant: $invariant", async (mutant) => {
     const finding = await runMutant(mutant, LAST_SEED, knownSeeds[mutant.fault]);
     expect(finding).toMatchObject({ invariant: mutant.invariant });

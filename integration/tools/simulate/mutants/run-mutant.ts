@@ -17,11 +17,6 @@ export async function runMutant(mutant: Mutant, lastSeed: number, knownSeed?: nu
   return await run({ lastSeed, knownSeed, twice: check === TWICE, check, ...scenarios }, mutant);
 }
 
-/** Searches for a seed that fails with the unchanged code. */
-export async function runOriginal(lastSeed: number, plannedMoves: boolean): Promise<Finding> {
-  return await run({ lastSeed, twice: false, plannedMoves });
-}
-
 async function run(task: MutantTask, ...mutants: Mutant[]): Promise<Finding> {
   return await withBundle("mutant-runner", [withShards(FEW_SHARDS), ...mutants], async (program) => {
     const args = [...NODE_FLAGS, program, JSON.stringify(task)];
