@@ -276,7 +276,7 @@ describe("the log", () => {
   it.each([
     ["the answering node does not trust the other", "node that dials", false],
     ["the dialling node does not trust the other", "node that responds", true],
-  ])("of both nodes contains one warning, and not one per attempt, if %s", async (_, whose, isTrusted) => {
+  ])("of both nodes warns, and that of the answering node only once, if %s", async (_, whose, isTrusted) => {
     const untrusted = await TestAuthority.create("an untrusted authority");
     const both = { ca: [authority.certificate, untrusted.certificate] };
     const there = await startWarning(await withTls(isTrusted ? both : {}));

@@ -10,8 +10,6 @@ export interface TestedConsul {
   /** URL for other programs, which the faults do not affect. */
   readonly directUrl: string;
   readonly token?: string;
-  /** Makes the agent return its entries in another order. */
-  reorder?(): void;
   dispose(): Promise<void>;
 }
 
@@ -67,7 +65,6 @@ export function consulHarness(
         remove: (instance) => raw.deregister(rawId(instance)),
         addMalformed: () => raw.register("malformed", { host: "10.77.99.99", port: 0 }),
         addDuplicate: ({ host, port }) => raw.register("duplicate", { host, port }),
-        ...(consul.reorder === undefined ? {} : { reorder: () => consul.reorder?.() }),
         forget: ({ id }) => raw.deregister(`${service}:${id}`),
         dispose: () => raw.clear(),
       };

@@ -32,7 +32,6 @@ export class StandInCatalog {
   readonly #indexes = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   #index = 10;
-  #isReversed = false;
 
   /** Index of the service's last change; for an unknown service, of the last change at all. */
   index(service: string): number {
@@ -103,15 +102,7 @@ export class StandInCatalog {
         Service: { Address: "", Port: 0, Meta: null, Tags: [], ...service, Service },
         Checks: [{ Status: status }],
       }));
-    return this.#isReversed ? entries.reverse() : entries;
-  }
-
-  /** Reverses the order of the entries. */
-  reverse(): void {
-    this.#isReversed = !this.#isReversed;
-    this.#index++;
-    for (const name of this.#indexes.keys()) this.#indexes.set(name, this.#index);
-    for (const listener of [...this.#listeners]) listener();
+    return entries;
   }
 
   /** Clears the agent's state, as a restart without its data does. */
