@@ -67,6 +67,14 @@ for (const program of [mariadb, mysql]) {
       expect(() => open({ url: server.url().replace("/shop", "") })).toThrow("url must be");
     });
 
+    // MySQL gives each unknown user one of three authentication plugins at random, and 8.4 does not load one of the three.
+    it("an unknown user gets UNAUTHENTICATED, whichever authentication plugin the server chooses", async () => {
+      for (let number = 0; number < 30; number++) {
+        const { store } = open({ url: server.url({ name: `unknown_${number}`, secret: "sesame" }) });
+        expect(await failureOf(store.claim([idOf("a")]))).toMatchObject({ code: "UNAUTHENTICATED" });
+      }
+    });
+
     const tapped = async () => {
       const tap = await wiretap(server.port);
       return { tap, ...open({ url: `${server.url(undefined, tap.port)}?ssl=false&allowPublicKeyRetrieval=true` }) };

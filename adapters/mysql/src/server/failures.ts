@@ -20,6 +20,12 @@ const RULES: readonly Rule[] = [
     "UNAUTHENTICATED",
     "Check user and password in the option url or password, and whether the account requires TLS",
   ],
+  // To hide which users exist, MySQL gives an unknown user a random plugin, even one that it has not loaded.
+  [
+    /^ER_PLUGIN_IS_NOT_LOADED/,
+    "UNAUTHENTICATED",
+    "Check the user in the option url or pool. If that user exists, give the account a plugin that the server has loaded",
+  ],
   [
     /^NO_TABLES/,
     "UNAVAILABLE",
