@@ -7,6 +7,12 @@ const START = "export declare function start(options: Options): void;";
 const STATUS = "export declare function status(): Status;";
 const CASE = "export declare const testCase: { run(context: Context): void }; export {};";
 const actorWith = (context: string) => `export declare abstract class Actor { protected get context(): ${context}; }`;
+const loaderOf = (members: string) =>
+  `declare class Link { ${members} } export declare const load: () => Promise<{ Link: typeof Link }>; export {};`;
+/** Separates an entry from the module that the entry imports as `./lazy.js`. */
+const LAZY = "\n// lazy.d.ts\n";
+const moduleWith = (members: string, result = 'typeof import("./lazy.js")') =>
+  `export declare const load: () => Promise<${result}>;${LAZY}export declare class Link { #private; ${members} }`;
 
 /** A change, the declarations before and after it, and the expected message. */
 const CHANGES: readonly (readonly [what: string, then: string, now: string, said?: RegExp])[] = [
@@ -68,6 +74,41 @@ const CHANGES: readonly (readonly [what: string, then: string, now: string, said
     "a new optional member and a new optional parameter of a constructor",
     "export declare class Seat { constructor(host: { a: 1 }) }",
     "export declare class Seat { constructor(host: { a: 1; b?: 1 }, more?: 1) }",
+  ],
+  [
+    "a new required option of a class in a module that a function loads",
+    moduleWith("constructor(context: { a: 1 })"),
+    moduleWith("constructor(context: { a: 1; b: 1 })"),
+    /constructor of Link .* does not accept what it did: .*'b'/s,
+  ],
+  [
+    "a renamed optional option of a class in a module that a function loads",
+    moduleWith("constructor(context: { a: 1; b?: 1 })"),
+    moduleWith("constructor(context: { a: 1; c?: 1 })"),
+    /constructor of Link .* has lost an option: .*"b"/s,
+  ],
+  [
+    "a new method and a new optional option of a class in a module that a function loads",
+    moduleWith("constructor(context: { a: 1 })"),
+    moduleWith("constructor(context: { a: 1; b?: 1 }); end(): void"),
+  ],
+  [
+    "a removed member of a class that a result names with an import type",
+    moduleWith("end(): void", 'import("./lazy.js").Link'),
+    moduleWith("", 'import("./lazy.js").Link'),
+    /Link .* is not what it was: .*'end'/s,
+  ],
+  [
+    "a new required option of a class that a function returns",
+    loaderOf("constructor(context: { a: 1 })"),
+    loaderOf("constructor(context: { a: 1; b: 1 })"),
+    /constructor of Link .* does not accept what it did: .*'b'/s,
+  ],
+  [
+    "a removed static member of a class that a function returns",
+    loaderOf("#private; static open(): void"),
+    loaderOf("#private;"),
+    /Link .* is not what it was: .*'open'/s,
   ],
   [
     "a removed overload of a method",
@@ -205,9 +246,13 @@ function packageOf(declarations: readonly string[], internal: string): Fixture {
     ...declarations.map((text, index) => [`change-${index}`, text] as const),
     ...INTERNAL_ENTRIES.map((entry) => [entry, internal] as const),
   ];
-  const exports = modules.map(([entry]) => [`./${entry}`, { types: `./dist/${entry}.d.ts` }]);
+  const exports = modules.map(([entry]) => [`./${entry}`, { types: `./dist/${entry}/index.d.ts` }]);
   const manifest = { name: "@rollcall/core", version: "0.0.0", type: "module", exports: Object.fromEntries(exports) };
   const fixture = new Fixture({ "packages/core/package.json": JSON.stringify(manifest) });
-  for (const [entry, text] of modules) fixture.write(`packages/core/dist/${entry}.d.ts`, text);
+  for (const [entry, text] of modules) {
+    const [index = "", lazy] = text.split(LAZY);
+    fixture.write(`packages/core/dist/${entry}/index.d.ts`, index);
+    if (lazy !== undefined) fixture.write(`packages/core/dist/${entry}/lazy.d.ts`, lazy);
+  }
   return fixture;
 }

@@ -10,8 +10,8 @@ export interface Place {
   readonly module: string;
   readonly name: string;
   readonly isValue: boolean;
-  /** Set for a class that no entry exports. Programs cannot name its constructor. */
-  readonly isUnexported?: true;
+  /** Set for a class of which programs get only instances. */
+  readonly hidesConstructor?: boolean;
 }
 
 /** A function or constant on one line that only compiles if the declaration is compatible. */
@@ -47,6 +47,10 @@ export type SampleRef = ActorRef<SampleActor>;
 export type Lost<Then, Now> = Then extends unknown ? (true extends (Now extends Then ? true : never) ? never : Then) : never;
 type Keys<T> = T extends unknown ? keyof T : never;
 export type LostKeys<Then, Now> = Exclude<Keys<Then>, Keys<Now>>;
+/** The members that parameters have lost. The compiler refuses them in an object literal. */
+export type LostOptions<Then extends unknown[], Now extends unknown[]> = {
+  [At in keyof Then]-?: At extends keyof Now ? LostKeys<Extract<Then[At], object>, Now[At]> : never;
+}[number];
 /** Programs rely on the codes in a table, and not on the texts that explain them. */
 export type AnyTexts<T> = T extends Readonly<Record<string, string>> ? { readonly [Code in keyof T]: string } : T;
 `;
@@ -65,7 +69,7 @@ export function comparisonModule(
   helpers: string,
 ): { readonly text: string; readonly faults: ReadonlyMap<number, string> } {
   const edits: Edit[] = [];
-  const imports = [`import type { AnyTexts, Lost, LostKeys, SampleActor, SampleRef } from "${helpers}";`];
+  const imports = [`import type { AnyTexts, Lost, LostKeys, LostOptions, SampleActor, SampleRef } from "${helpers}";`];
   const comparisons: Comparison[] = [];
   for (const one of declared.values()) {
     const place = places.get(one);
@@ -122,10 +126,15 @@ function comparisonsOf(declared: Declared, place: Place, { given, made }: Uses, 
 function constructorComparisons(declared: Declared, place: Place, exceptions: Exceptions): Comparison[] {
   const { name } = declared;
   const own = classMembersOf(declared).find(({ kind }) => kind === "constructor");
-  if (place.isUnexported || !own || own.accessibility || !isForPrograms(declared, own, exceptions)) return [];
+  if (place.hidesConstructor || !own || own.accessibility || !isForPrograms(declared, own, exceptions)) return [];
   const taking = (version: string) => `(...args: ConstructorParameters<typeof ${version}>) => void`;
   const code = `function ${name}$new(value: ${taking(name)}): ${taking(name + RELEASED)} { return value; }`;
-  return [{ code, fault: `the constructor of ${place.name} of ${place.module} does not accept what it did` }];
+  const what = `the constructor of ${place.name} of ${place.module}`;
+  const lost = `LostOptions<ConstructorParameters<typeof ${name}${RELEASED}>, ConstructorParameters<typeof ${name}>>`;
+  return [
+    { code, fault: `${what} does not accept what it did` },
+    { code: `function ${name}$options(value: ${lost}): never { return value; }`, fault: `${what} has lost an option` },
+  ];
 }
 
 /** The comparison of two classes leaves out protected members. A subclass uses them, and can override them. */

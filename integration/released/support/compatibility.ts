@@ -48,12 +48,13 @@ export function incompatibilities(
   for (const file of globSync("*/*/dist/**/*.d.ts", { cwd: release })) files.read(join(release, file));
 
   const program = installedDeclarations(today);
-  // A program gets instances of an unexported class from Rollcall alone, so it has today's instances.
+  // A program gets instances of an unexported class from today's code alone, so it has today's instances.
   for (const declared of [...files.all.values()].flatMap((file) => [...file.declared.values()])) {
-    if (!declared.isNominal || places.has(declared)) continue;
+    const isValue = uses.constructed.has(declared);
+    if (!(declared.isNominal || isValue) || places.has(declared)) continue;
     const name = currentName(declared.name);
     const module = moduleOfClass({ ...declared, name }, program);
-    if (module !== undefined) places.set(declared, { module, name, isValue: false, isUnexported: true });
+    if (module !== undefined) places.set(declared, { module, name, isValue, hidesConstructor: !isValue });
   }
   program.set("exports.ts", [...exports, PROOF].join("\n"));
   program.set("helpers.ts", HELPERS);
@@ -114,7 +115,9 @@ function compile(program: ReadonlyMap<string, string>, packages: string): string
       writeFileSync(join(folder, path), text);
     }
     const tsc = join(REPOSITORY, "node_modules/.bin/tsc");
-    const { stdout, error } = spawnSync(tsc, ["-p", ".", "--pretty", "false"], { cwd: folder, encoding: "utf8" });
+    // Each further thread would resolve the same types again.
+    const args = ["-p", ".", "--pretty", "false", "--singleThreaded"];
+    const { stdout, error } = spawnSync(tsc, args, { cwd: folder, encoding: "utf8" });
     if (error !== undefined) throw error;
     const text = stdout
       .replaceAll(`${folder}/node_modules/`, "")

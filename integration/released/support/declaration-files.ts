@@ -93,9 +93,17 @@ export class DeclarationFiles {
     return found;
   }
 
-  /** Resolves a name in a file; undefined if it belongs to an external package. */
-  lookUp(file: string, name: string): Declared | undefined {
-    return this.#local(file, name)?.declared;
+  /** The declarations that a node names, except for external ones. `typeof import("…")` names all values of the module. */
+  mentionedBy(file: string, node: SyntaxNode): Declared[] {
+    const target = node.typeName ?? node.exprName ?? node.expression ?? node.superClass ?? node;
+    if (target.type !== "TSImportType") {
+      const found = target !== node && target.type === "Identifier" && this.#local(file, target.name);
+      return found ? [found.declared] : [];
+    }
+    const module = this.resolve(file, target.source.value);
+    return [...(module === undefined ? [] : this.exportsOf(module))]
+      .filter(([name, { isValue }]) => (target.qualifier ? name === target.qualifier.name : isValue))
+      .map(([, { declared }]) => declared);
   }
 
   #local(file: string, name: string): Exported | undefined {

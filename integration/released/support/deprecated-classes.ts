@@ -42,12 +42,7 @@ function reachedFrom(roots: readonly Declared[], files: DeclarationFiles): Set<D
 
   function visit(file: string, node: SyntaxNode): void {
     if (node.type === "TSClassImplements") return;
-    const name = (node.typeName ?? node.exprName ?? node.expression ?? node.superClass)?.name;
-    const imported = node.type === "TSImportType" && files.resolve(file, node.source.value);
-    const meant = imported
-      ? files.exportsOf(imported).get(node.qualifier?.name)?.declared
-      : name && files.lookUp(file, name);
-    if (meant) reached.add(meant);
+    for (const meant of files.mentionedBy(file, node)) reached.add(meant);
     for (const child of childrenOf(node)) visit(file, child);
   }
 }
