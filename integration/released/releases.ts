@@ -16,6 +16,9 @@ export const FIFTH_RELEASE = "8f170df5";
 /** Speaks protocol 1.10. The first release with format 3 of states, backlogs of sends, and indexes of receipts. */
 export const SIXTH_RELEASE = "a07337ba";
 
+/** Speaks protocol 1.11. The first release with tasks, and with format 4 of states. */
+export const SEVENTH_RELEASE = "b39907b2";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
@@ -27,7 +30,10 @@ export const RELEASES: readonly string[] = [
   FOURTH_RELEASE,
   FIFTH_RELEASE,
   SIXTH_RELEASE,
+  SEVENTH_RELEASE,
 ];
+
+export const LAST_RELEASE = RELEASES.at(-1) as string;
 
 /** This release and all later ones. */
 export const releasesSince = (commit: string): readonly string[] => RELEASES.slice(RELEASES.indexOf(commit));

@@ -6,22 +6,30 @@ import type * as Entities from "@rollcall/entities";
 import type * as Schedule from "@rollcall/schedule";
 import { describe, it, vi } from "vitest";
 import { IN_TIME_MS } from "../harness/timeouts.ts";
-import { FOURTH_RELEASE, releasesSince, SIXTH_RELEASE } from "./releases.ts";
+import { FOURTH_RELEASE, releasesSince, SEVENTH_RELEASE, SIXTH_RELEASE } from "./releases.ts";
 import { DATABASES, startOnDatabase } from "./support/databases.ts";
 import { load } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const KEY = "Zoë/1";
 const WORKERS = ["Ada/0", "Zoë/1", "Zoë/2"];
+const TASKS = ["März/0", "März/1", "März/2"];
 const VALUE = { at: new Date(1e12), big: 2n ** 70n, tags: new Set(["ü"]), prices: new Map([[1, 0.5]]) };
+
+/** What a release stores beside values and alarms. */
+interface Features {
+  /** Workers and jobs. */
+  readonly withWork: boolean;
+  readonly withTasks: boolean;
+}
 
 /**
  * Runs a node that waits for the alarm of the previous one, and stores a value and an alarm.
  *
- * @param withWork whether it also adds a worker and runs a job
  * @returns what it found
  */
-async function takeTurn(packages: Packages, adapter: string, options: object, turn: number, withWork: boolean) {
+async function takeTurn(packages: Packages, adapter: string, options: object, turn: number, features: Features) {
+  const { withTasks, withWork } = features;
   const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
   const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
   const woken = Promise.withResolvers<void>();
@@ -51,7 +59,8 @@ async function takeTurn(packages: Packages, adapter: string, options: object, tu
   const keys: string[] = [];
   for await (const key of diaries.keys()) keys.push(key);
   const work = withWork && (await Promise.all([addWorker(packages, system, turn), runJob(packages, system, turn)]));
-  return { keys, work, ...(await diaries.get(KEY).write()) };
+  const tasks = withTasks && (await passTaskOn(packages, system, turn));
+  return { keys, tasks, work, ...(await diaries.get(KEY).write()) };
 }
 
 /** Waits until the workers of the earlier turns run without a call, and adds a worker. @returns the earlier keys */
@@ -75,6 +84,38 @@ async function addWorker(packages: Packages, system: ClusterSystem, turn: number
   return keys.sort();
 }
 
+/**
+ * Waits until the task of the previous turn runs without a call, and starts a task that only the next turn finishes.
+ *
+ * @returns the names of the finished tasks
+ */
+async function passTaskOn(packages: Packages, system: ClusterSystem, turn: number): Promise<string[]> {
+  const { DistributedActor, startTask } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
+  const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
+  const begun = new Set<string>();
+
+  class Import extends DistributedActor.with("start", "finished") {
+    start(): void {
+      startTask(this.context.storage, TASKS[turn] as string);
+    }
+
+    finished(): string[] {
+      return this.context.storage.get<string[]>("finished") ?? [];
+    }
+
+    onTask(name: string): void {
+      begun.add(name);
+      if (name === TASKS[turn]) throw new Error("This task is for the next turn");
+      this.context.storage.set("finished", [...this.finished(), name]);
+    }
+  }
+
+  const ref = entities(system).host("import", { actor: Import, store: true }).get(KEY);
+  if (turn > 0) await vi.waitUntil(() => begun.has(TASKS[turn - 1] as string), IN_TIME_MS);
+  await ref.start();
+  return await ref.finished();
+}
+
 /** Lets a job fail once. Its own time is months away. @returns the failures in a row, which its record counts */
 async function runJob(packages: Packages, system: ClusterSystem, turn: number) {
   const { schedule } = load<typeof Schedule>(packages, "@rollcall/schedule");
@@ -91,18 +132,21 @@ async function runJob(packages: Packages, system: ClusterSystem, turn: number) {
 for (const commit of releasesSince(FOURTH_RELEASE)) {
   const release = await findRelease(commit);
   const withWork = releasesSince(SIXTH_RELEASE).includes(commit);
+  const withTasks = releasesSince(SEVENTH_RELEASE).includes(commit);
+  const features = { withTasks, withWork };
 
   describe(`a database that release ${commit} has created`, () => {
     for (const [adapter, create] of Object.entries(DATABASES)) {
       it.skipIf(!create).concurrent(
-        `keeps its keys, values, ${withWork ? "workers, jobs, " : ""}alarms and fences in an upgrade and a rollback, with ${adapter}Backend`,
+        `keeps its keys, values, ${withWork ? "workers, jobs, " : ""}${withTasks ? "tasks, " : ""}alarms and fences in an upgrade and a rollback, with ${adapter}Backend`,
         async ({ expect, onTestFinished }) => {
           const options = (await create?.(onTestFinished)) ?? {};
           let lastFence = 0;
           for (const [turn, packages] of [release, TODAY, release].entries()) {
-            const { fence, work, ...found } = await takeTurn(packages, adapter, options, turn, withWork);
+            const { fence, tasks, work, ...found } = await takeTurn(packages, adapter, options, turn, features);
             expect(found).toEqual({ keys: turn === 0 ? [] : [KEY], values: Array(turn).fill(VALUE) });
             if (withWork) expect(work).toEqual([WORKERS.slice(0, turn), { failures: turn + 1 }]);
+            if (withTasks) expect(tasks).toEqual(TASKS.slice(0, turn));
             expect(fence).toBeGreaterThan(lastFence);
             lastFence = fence;
           }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { numbersTo } from "../harness/registries/numbers.ts";
-import { FIFTH_RELEASE, releasesSince } from "./releases.ts";
+import { FIFTH_RELEASE, releasesSince, SEVENTH_RELEASE } from "./releases.ts";
 import { findRelease, TODAY } from "./support/released-packages.ts";
 import { WalletWorld } from "./support/wallet-world.ts";
 import { NOTES, type WalletNode } from "./support/wallets.ts";
@@ -125,6 +125,24 @@ for (const commit of releasesSince(FIFTH_RELEASE)) {
       await clock.advance(5_000);
       expect(await pagesIn(world)).toHaveLength(pages);
     });
+
+    it.for(releasesSince(SEVENTH_RELEASE).includes(commit) ? [0, 5_000] : [])(
+      "and finish a task once and without a call, whose host has crashed %i ms after its start",
+      async (afterMs) => {
+        await using world = await WalletWorld.create();
+        const { clock } = world;
+        const first = await world.add(writer);
+        await clock.settle(first.wallets.get("ada").earn());
+        await clock.advance(afterMs);
+        world.kill(first.system);
+        expect(world.stored("ada").state).toContain('"format":4');
+
+        const next = await world.add(reader);
+        await clock.advance(120_000);
+        expect(world.stored("ada")).toEqual({ alarms: [], state: expect.stringContaining('"format":1') });
+        expect(await clock.settle(next.wallets.get("ada").add(0))).toBe(100);
+      },
+    );
 
     it("and keep receipts for their lifetime, and no longer", async () => {
       await using world = await WalletWorld.create();
