@@ -14,7 +14,7 @@ import { findEtcd } from "../harness/servers/etcd.ts";
 import { findNats } from "../harness/servers/nats.ts";
 import { findPostgres } from "../harness/servers/postgres.ts";
 import { findRedis } from "../harness/servers/redis.ts";
-import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "./releases.ts";
+import { FIRST_RELEASE, LAST_RELEASE, SECOND_RELEASE } from "./releases.ts";
 import { eachSeesAll, type ReleasedNode, startNode } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
@@ -48,28 +48,32 @@ type Trio = [ReleasedNode, ReleasedNode, ReleasedNode];
 /** The options that a lease shares with the discovery of its registry. */
 const ACCESS = ["service", "url", "urls", "password"];
 
-for (const commit of RELEASES) {
+// Each case runs with the oldest release that has its feature, and with the last release.
+for (const commit of [FIRST_RELEASE, SECOND_RELEASE, LAST_RELEASE]) {
   const release = await findRelease(commit);
 
   describe(`nodes of release ${commit} and of today`, () => {
     for (const [name, open] of commit === FIRST_RELEASE ? FIRST_PLACES : PLACES) {
-      it.skipIf(!open).concurrent(
-        `discover each other in ${name}, and detect when one is removed`,
-        async ({ onTestFinished }) => {
-          const discovery = await open?.(onTestFinished);
-          const nodes = await Promise.all(
-            [release, TODAY, TODAY].map((packages) => startNode(packages, { discovery }, onTestFinished)),
-          );
-          await eachSeesAll(nodes);
-          await eachFindsAll(nodes);
-          // Remove a current node first, then the released one.
-          for (const index of [2, 0]) {
-            const [leaving] = nodes.splice(index, 1);
-            await leaving?.leave();
+      const oldest = FIRST_PLACES.some(([first]) => first === name) ? FIRST_RELEASE : SECOND_RELEASE;
+      if (commit === oldest || commit === LAST_RELEASE) {
+        it.skipIf(!open).concurrent(
+          `discover each other in ${name}, and detect when one is removed`,
+          async ({ onTestFinished }) => {
+            const discovery = await open?.(onTestFinished);
+            const nodes = await Promise.all(
+              [release, TODAY, TODAY].map((packages) => startNode(packages, { discovery }, onTestFinished)),
+            );
+            await eachSeesAll(nodes);
             await eachFindsAll(nodes);
-          }
-        },
-      );
+            // Remove a current node first, then the released one.
+            for (const index of [2, 0]) {
+              const [leaving] = nodes.splice(index, 1);
+              await leaving?.leave();
+              await eachFindsAll(nodes);
+            }
+          },
+        );
+      }
 
       const factory = LEASES[name];
       if (factory === undefined || commit === FIRST_RELEASE) continue;

@@ -3,13 +3,13 @@ import { describe, it } from "vitest";
 import { TestAuthority } from "../../packages/membership/test/support/certificates.ts";
 import { run } from "../harness/servers/run.ts";
 import { Fixture } from "../workspace/fixture.ts";
-import { RELEASES } from "./releases.ts";
+import { FIRST_RELEASE, LAST_RELEASE } from "./releases.ts";
 import { startCluster } from "./support/released-node.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const SECRET = "c2VjcmV0IG9mIGEgdGVzdCBhbmQgbm9ib2R5IGVsc2U=";
 
-for (const commit of RELEASES) {
+for (const commit of [FIRST_RELEASE, LAST_RELEASE]) {
   const release = await findRelease(commit);
 
   describe(`nodes of release ${commit} and of today`, () => {

@@ -10,12 +10,12 @@ import { http1Requests } from "../../harness/request-counters.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { RELEASES } from "../../released/releases.ts";
+import { FIRST_RELEASE, LAST_RELEASE } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 
-const releases = await Promise.all(RELEASES.map(findRelease));
+const releases = await Promise.all([FIRST_RELEASE, LAST_RELEASE].map(findRelease));
 
 /** The rules in the README for `register: "catalog"`. */
 const RULES = `
