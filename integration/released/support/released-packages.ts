@@ -67,7 +67,9 @@ async function build(commit: string, folder: string): Promise<void> {
   const references = packages.map((pkg) => ({ path: pkg.folder }));
   await writeFile(join(folder, "tsconfig.json"), JSON.stringify({ files: [], references }));
   // Skip the type check, which the release has passed. That saves three quarters of the time.
-  await run([join(MODULES, ".bin/tsc"), "-b", "--noCheck"], { cwd: folder });
+  // One thread and fewer garbage collections save processor time, which other test files need meanwhile.
+  const env = { ...process.env, GOGC: "400" };
+  await run([join(MODULES, ".bin/tsc"), "-b", "--noCheck", "--singleThreaded"], { cwd: folder, env });
   const declarations = join(folder, "scripts/declarations.ts");
   if (existsSync(declarations)) await run([process.execPath, declarations], { cwd: folder });
   await run([process.execPath, "scripts/bundle.ts"], { cwd: folder });
