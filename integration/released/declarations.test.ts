@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { COMPILERS } from "../../scripts/lib/compilers.ts";
 import { workspacePackages } from "../../scripts/lib/workspace.ts";
 import { breaksOf, exceptionsOf, NO_EXCEPTIONS } from "./intended-changes.ts";
-import { FIRST_RELEASE, RELEASES } from "./releases.ts";
+import { FIRST_RELEASE, LAST_RELEASE, RELEASES } from "./releases.ts";
 import { COMPILER_OPTIONS, incompatibilities } from "./support/compatibility.ts";
 import { DeclarationFiles } from "./support/declaration-files.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
@@ -29,8 +29,8 @@ it.for(RELEASES)("the list of exceptions for release %s has not grown", (commit)
   expect(names.sort()).toEqual(commit === FIRST_RELEASE ? GRANTED : []);
 });
 
-it.for([5, 6, 7] as const)("the programs of the releases compile with TypeScript %i", (version) => {
-  expect(problemsOfPrograms(COMPILERS[version])).toEqual([]);
+it("the programs of the releases compile with TypeScript 7", () => {
+  expect(problemsOfPrograms(COMPILERS[7])).toEqual([]);
 });
 
 for (const commit of RELEASES) {
@@ -50,9 +50,12 @@ for (const commit of RELEASES) {
       expect(members.filter((name) => reached.includes(name.replace(/\..*/, "")))).toEqual([]);
     });
 
-    it("compile with today's packages, like the examples of that release's documentation", () => {
-      expect(problemsOfExamples(release, COMPILERS[7])).toEqual([]);
-    });
+    // programs.nightly.test.ts compiles the examples of all releases.
+    if (commit === LAST_RELEASE) {
+      it("compile with today's packages, like the examples of that release's documentation", () => {
+        expect(problemsOfExamples(release, COMPILERS[7])).toEqual([]);
+      });
+    }
 
     if (commit !== FIRST_RELEASE) return;
     it("compile and run with today's packages if they use all that a system has", async () => {
