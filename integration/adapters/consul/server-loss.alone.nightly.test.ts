@@ -1,11 +1,13 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { consulDiscovery, consulLease } from "@rollcall/consul";
-import { describe } from "vitest";
+import { describe, expect, it } from "vitest";
 import { consulConfiguration } from "../../../packages/demo/src/registry/launch.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { type Cleanup, temporaryFolder } from "../../harness/cleanup.ts";
 import { addressOf, findFaultyNetworks, Site } from "../../harness/network/site.ts";
+import { idOf } from "../../harness/registries/numbers.ts";
+import { RecordingSubscriber } from "../../harness/registries/recording-subscriber.ts";
 import { type ReplicatedRegistry, serverLoss } from "../../harness/registries/server-loss.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { answers, ServerProcess } from "../../harness/servers/server-process.ts";
@@ -14,6 +16,8 @@ import { consul } from "./program.ts";
 
 const SERVERS = [1, 2, 3];
 const AGENT = 4;
+/** The limit of `serverLoss` for a change or a report. */
+const PROMISED_MS = 45_000;
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 
 /** Each machine has its own network. The test reaches its HTTP interface through a socket in the file system. */
@@ -82,6 +86,40 @@ async function start(hasAgent: boolean, onEnd: Cleanup): Promise<ReplicatedRegis
 
 describe.skipIf(!consul || !namespaces)("in network namespaces,", () => {
   const cause = /has no leader|No cluster leader/;
-  serverLoss({ name: "Consul with an agent", cause, start: (onEnd) => start(true, onEnd) });
+  serverLoss({ name: "Consul with an agent", cause, start: (onEnd) => start(true, onEnd) }, [
+    "killed",
+    "frozen",
+    "no quorum",
+  ]);
   serverLoss({ name: "Consul without an agent", cause, start: (onEnd) => start(false, onEnd) });
+
+  // A follower that is cut off holds each request that it has forwarded to the leader for about 35 s, also a registration.
+  // The agent's stream stays with that server, so the blocking queries of any client miss the change.
+  it("Consul with an agent whose server is cut off reports a delayed registration, and then delivers the change", {
+    timeout: 400_000,
+  }, async ({ onTestFinished }) => {
+    const registry = await start(true, onTestFinished);
+    await using watching = await registry.discovery();
+    await using announcing = await registry.discovery();
+    await using watcher = new RecordingSubscriber(watching, { noticeMs: PROMISED_MS, recoveryMs: PROMISED_MS });
+    const reports: string[] = [];
+    const add = async (number: number) => {
+      const instance = { host: `10.77.0.${number}`, port: 7337, id: idOf(number) };
+      const announce = async () =>
+        announcing.announce?.(instance, { report() {} }).catch(({ code }) => void reports.push(code));
+      await expect.poll(announce, { interval: 500 }).toBeDefined();
+      await watcher.lists([1, 2, 3].slice(0, number), PROMISED_MS);
+    };
+    const server = await registry.inUse();
+    await add(1);
+
+    reports.length = 0;
+    await registry.lose(server, "cut off");
+    // The agent may send registrations to another server than the one that streams.
+    const isNoticed = () => reports.length > 0 || watcher.ids.includes(idOf(2));
+    await Promise.all([add(2), until(isNoticed, "the change is listed, or its delay is reported", PROMISED_MS)]);
+    await add(3);
+    for (const code of reports) expect(["TIMED_OUT", "UNAVAILABLE"]).toContain(code);
+    expect(watcher.dropped([1]), String(watcher)).toEqual([]);
+  });
 });
