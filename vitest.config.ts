@@ -11,10 +11,9 @@ import {
   type Group,
   groupOf,
   isIn,
+  isOfTier,
   MUTANT_TESTS,
-  NIGHTLY_TESTS,
   SCAFFOLDED_TESTS,
-  WITHOUT_NIGHTLY_VARIABLE,
 } from "./scripts/lib/test-groups.ts";
 import { TestOrder } from "./scripts/lib/test-order.ts";
 import { entryPoints, filesOf, REPOSITORY, workspacePackages } from "./scripts/lib/workspace.ts";
@@ -108,12 +107,9 @@ const PROJECTS = [
   },
 ] satisfies TestProjectInlineConfiguration[];
 
-const LEFT_OUT = [
-  "**/{node_modules,dist,.cache}/**",
-  SCAFFOLDED_TESTS,
-  ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? NIGHTLY_TESTS : []),
-];
-const filesOfGroup = groupName && filesOf(REPOSITORY, "**/*.test.ts").filter((file) => groupOf(file) === groupName);
+const LEFT_OUT = ["**/{node_modules,dist,.cache}/**", SCAFFOLDED_TESTS];
+const filesOfGroup =
+  groupName && filesOf(REPOSITORY, "**/*.test.ts").filter((file) => groupOf(file) === groupName && isOfTier(file));
 
 export default defineConfig({
   plugins: [

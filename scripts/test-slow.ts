@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chosenTests, hintAt, testStep } from "./lib/chosen-tests.ts";
 import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
-import { allPassed, BUILD, runSteps, type Step, type StepResult, summary } from "./lib/steps.ts";
-import { GROUP_NAMES, GROUPS, type GroupName, groupOf, serversOf } from "./lib/test-groups.ts";
+import { allPassed, BUILD, runSteps, type Step, summary } from "./lib/steps.ts";
+import { GROUP_NAMES, GROUPS, type GroupName, groupOf, isOfTier, serversOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
 const SLOW_GROUPS = GROUP_NAMES.filter((name) => name !== "quick");
@@ -17,7 +17,7 @@ choose groups:
 ${SLOW_GROUPS.map((name) => `  --${name.padEnd(12)} ${GROUPS[name].about}`).join("\n")}
 
 Servers that are not installed are unpacked from Debian packages, without root, or built from Go modules if there is
-Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes ten minutes.
+Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes half as long.
 The servers are kept in .cache/servers, or in ROLLCALL_SERVER_CACHE. Network namespaces need root, and the packages
 iproute2 and nftables. Tests whose server is not available are skipped and listed at the end;
 ROLLCALL_REQUIRE=avahi,etcd-new makes that a failure.
@@ -32,13 +32,13 @@ else process.exitCode = await main();
 
 async function main(): Promise<number> {
   const chosen = await chosenTests(args);
-  const files = chosen.slow.filter((file) => named.length === 0 || named.includes(groupOf(file)));
+  const files = chosen.slow.filter((file) => isOfTier(file) && (named.length === 0 || named.includes(groupOf(file))));
   if (files.length === 0) {
     console.error(`npm run test:slow has no tests in ${given.join(" ")}.\n${hintAt("quick", chosen)}`);
     return 1;
   }
   const groups = new Set(files.map(groupOf));
-  const needsAllServers = chosen.filters.length === 0 && groups.has("system");
+  const needsAllServers = chosen.filters.length === 0 && groups.has("servers");
   const before = await runSteps(preparation(groups, needsAllServers ? "all" : serversOf(files)));
   if (!allPassed(before)) {
     console.log(summary(before));
@@ -47,9 +47,10 @@ async function main(): Promise<number> {
 
   const report = join(tmpdir(), `rollcall-servers-${process.pid}.jsonl`);
   rmSync(report, { force: true });
-  const tests = await runGroups(groups, { [REPORT_VARIABLE]: report });
+  const quickestFirst = SLOW_GROUPS.filter((name) => groups.has(name)).reverse();
+  const tests = await runSteps(quickestFirst.map((name) => testStep(name, args, { [REPORT_VARIABLE]: report })));
   // A part of the tests uses only a part of the servers. A test still fails if its required server is missing.
-  const isWhole = args.length === 0 && groups.has("system") && groups.has("adapters");
+  const isWhole = args.length === 0 && groups.has("servers");
   const usedAll = printReport(report, isWhole ? requiredServers() : []);
   rmSync(report, { force: true });
   console.log(summary([...before, ...tests]));
@@ -67,14 +68,4 @@ function preparation(groups: ReadonlySet<GroupName>, servers: "all" | readonly s
   if (servers === "all") steps.push({ name: "servers", command: fetch });
   else if (servers.length > 0) steps.push({ name: "servers", command: [...fetch, ...servers] });
   return steps;
-}
-
-async function runGroups(groups: ReadonlySet<GroupName>, env: Step["env"]): Promise<StepResult[]> {
-  const run = (...names: GroupName[]) =>
-    runSteps(names.filter((name) => groups.has(name)).map((name) => testStep(name, args, env)));
-  const first = await run("processes", "simulations");
-  // Tests of real servers and processes wait most of the time, and need a processor at once when the wait ends. So few
-  // of them run at a time.
-  const together = await Promise.all([run("adapters", "released"), run("system")]);
-  return [...first, ...together.flat(), ...(await run("alone", "packaging"))];
 }

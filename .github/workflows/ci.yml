@@ -7,7 +7,7 @@ on:
   workflow_call:
     inputs:
       nightly:
-        description: Also run the checks that take long and rarely fail.
+        description: Run the nightly parts instead of the gate.
         type: boolean
         default: false
 
@@ -15,7 +15,7 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.nightly }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -24,8 +24,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The job of a server runs its whole suite, with the nightly tests.
-        part: [system, checks, simulations, tests, packages, consul, dns, etcd, http, kubernetes, mdns, mongodb, mysql, nats, postgres, redis]
+        part: >-
+          ${{ fromJSON(inputs.nightly
+          && '["registries", "more-registries", "databases", "system", "linearizability", "extensions", "released", "packaging", "mutants", "seeds", "scale"]'
+          || '["checks", "simulations", "tests", "servers", "packages"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # Tests unpack their servers from the packages of Debian 12.
@@ -73,6 +75,7 @@ jobs:
       - run: .ci/run --only ${{ matrix.part }} ${{ inputs.nightly && '--nightly' || '' }}
 
   macos:
+    if: ${{ !inputs.nightly }}
     runs-on: macos-15
     timeout-minutes: 30
     steps:

@@ -41,4 +41,5 @@ jobs:
       - run: npm run simulate -- --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
       - run: npm run simulate -- --planned --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
       - run: npm run simulate -- --nodes 2-5 --steps 8 --seeds "$((GITHUB_RUN_NUMBER * 20000))-$((GITHUB_RUN_NUMBER * 20000 + 19999))"
+      - run: for kind in sides outages stored transfers; do npm run simulate -- "--$kind" --seeds "$((GITHUB_RUN_NUMBER * 100))-$((GITHUB_RUN_NUMBER * 100 + 99))"; done
       - run: npm run fuzz -- --seconds 120

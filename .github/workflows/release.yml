@@ -11,13 +11,16 @@ permissions:
 concurrency: release
 
 jobs:
-  ci:
+  gate:
+    uses: ./.github/workflows/ci.yml
+
+  nightly:
     uses: ./.github/workflows/ci.yml
     with:
       nightly: true
 
   publish:
-    needs: ci
+    needs: [gate, nightly]
     if: github.ref == 'refs/heads/main'
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from "vitest";
 import { type ChosenTests, chosenTests, hintAt } from "../../scripts/lib/chosen-tests.ts";
-import { isIn, NIGHTLY_TESTS, needBuild, SCAFFOLDED_TESTS } from "../../scripts/lib/test-groups.ts";
+import { isIn, needBuild, SCAFFOLDED_TESTS } from "../../scripts/lib/test-groups.ts";
 import { filesOf, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 let all: ChosenTests;
@@ -9,10 +9,8 @@ beforeAll(async () => {
 });
 
 it("each test file belongs to exactly one script and one project", () => {
-  // CI leaves out the nightly tests with a variable.
-  const isCounted = (file: string) => !isIn([SCAFFOLDED_TESTS, ...NIGHTLY_TESTS], file);
-  const chosen = [...all.quick, ...all.slow].filter(isCounted);
-  expect(chosen.sort()).toEqual(filesOf(REPOSITORY, "**/*.test.ts").filter(isCounted));
+  const files = filesOf(REPOSITORY, "**/*.test.ts").filter((file) => !isIn([SCAFFOLDED_TESTS], file));
+  expect([...all.quick, ...all.slow].sort()).toEqual(files);
 });
 
 it("npm test runs exactly the tests of packages and adapters that are neither slow nor nightly", () => {

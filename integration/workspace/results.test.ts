@@ -1,6 +1,13 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { closingLine, failureLines, notRunOnce, readResults, type TestRun } from "../../scripts/lib/results.ts";
+import {
+  closingLine,
+  durationLines,
+  failureLines,
+  notRunOnce,
+  readResults,
+  type TestRun,
+} from "../../scripts/lib/results.ts";
 import { Fixture } from "./fixture.ts";
 
 const FAILURE = { file: "one.test.ts", name: "counting goes on", message: "      Error: no", isExcusable: false };
@@ -37,6 +44,15 @@ describe("notRunOnce", () => {
       [files[1], 2],
     ]);
   });
+});
+
+it("the durations list the files of all runs, the slowest first", () => {
+  using fixture = new Fixture({
+    "one.json": run({ files: ["/a.test.ts", "/b.test.ts"], durationsMs: [900, 61_000] }),
+    "two.json": run({ files: ["/c.test.ts"], durationsMs: [2_000] }),
+  });
+  const lines = durationLines(fixture.root, "/").map((line) => line.trim());
+  expect(lines).toEqual(["61.0 s  b.test.ts", "2.0 s  c.test.ts", "0.9 s  a.test.ts"]);
 });
 
 describe("failureLines", () => {

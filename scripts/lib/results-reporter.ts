@@ -33,6 +33,7 @@ class ResultsReporter implements Reporter {
     const run: TestRun = {
       step: process.env[STEP_VARIABLE],
       files: modules.map(({ moduleId }) => moduleId),
+      durationsMs: modules.map((module) => module.diagnostic().collectDuration + module.diagnostic().duration),
       passed: count("passed"),
       skipped: count("skipped"),
       failures,

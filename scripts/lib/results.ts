@@ -30,6 +30,8 @@ export interface TestRun {
   readonly step: string | undefined;
   /** Absolute paths. */
   readonly files: readonly string[];
+  /** How long each of the files took, in the same order. */
+  readonly durationsMs?: readonly number[];
   readonly passed: number;
   readonly skipped: number;
   readonly failures: readonly Failure[];
@@ -66,6 +68,14 @@ export function notRunOnce(folder: string, root = REPOSITORY): [file: string, ti
     .filter((file) => !isIn([SCAFFOLDED_TESTS], file))
     .map((file): [string, number] => [file, ran.filter((each) => each === file).length])
     .filter(([, times]) => times !== 1);
+}
+
+/** A line for each test file with its seconds, the slowest first. */
+export function durationLines(folder: string, root = REPOSITORY): string[] {
+  return readRuns(folder)
+    .flatMap(({ durationsMs = [], files }) => files.map((file, at) => ({ file, ms: durationsMs[at] ?? 0 })))
+    .sort((one, other) => other.ms - one.ms)
+    .map(({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(8)} s  ${relative(root, file)}`);
 }
 
 /** Formats each failure with its file, its name and its message. */

@@ -8,6 +8,13 @@ export const REQUIRE_VARIABLE = "ROLLCALL_REQUIRE";
 /** Set for tests that must not use servers. */
 export const WITHOUT_VARIABLE = "ROLLCALL_WITHOUT_SERVERS";
 
+/** The variable that limits a run to the tests and servers of one tier: `gate` for each change, or `nightly`. */
+export const TIER_VARIABLE = "ROLLCALL_TIER";
+/** The servers that only nightly tests use. */
+const NIGHTLY_SERVERS = ["coredns", "knot", "moto", "nomad", "nats", "prometheus"];
+
+export const isLeftOut = (server: string) => process.env[TIER_VARIABLE] === "gate" && NIGHTLY_SERVERS.includes(server);
+
 /** The result of looking for one server in one test file. */
 export interface ServerReport {
   readonly name: string;
@@ -34,6 +41,7 @@ export async function findServer<T extends Found>(name: string, find: () => Prom
   if (process.env[WITHOUT_VARIABLE]) {
     throw new Error(`This test may not start ${name}. Put it in integration/, and end its name with .slow.test.ts.`);
   }
+  if (isLeftOut(name)) throw new Error(`Only nightly tests may start ${name}. End the name with .nightly.test.ts.`);
   try {
     const found = await find();
     leaveWord({ name, real: found.description });
@@ -69,7 +77,7 @@ export function printReport(file: string, required: readonly string[]): boolean 
     console.log(`  ${name}: ${skipped === undefined ? `real (${real})` : `skipped: ${skipped}`}`);
   }
   const used = reports.filter(({ skipped }) => skipped === undefined).map(({ name }) => name);
-  const unused = required.filter((name) => !used.includes(name));
+  const unused = required.filter((name) => !used.includes(name) && !isLeftOut(name));
   for (const name of unused) console.error(`${REQUIRE_VARIABLE} requires ${name}, but no test used it.`);
   return unused.length === 0;
 }

@@ -4,6 +4,7 @@
  */
 import { availableParallelism } from "node:os";
 import { matchesGlob } from "node:path";
+import { TIER_VARIABLE } from "./server-report.ts";
 
 /** The folders of `integration/adapters` whose tests need servers, and the servers that are fetched before them. */
 export const SUITES: Readonly<Record<string, readonly string[]>> = {
@@ -31,7 +32,7 @@ export const NIGHTLY_TESTS = [
 export const SCAFFOLDED_TESTS = "packages/create-discovery/with-backend/**/*.test.ts";
 
 /** Simulations that put bugs into the sources. */
-export const MUTANT_TESTS = "integration/tools/simulate/{mutants,record-search}.slow.test.ts";
+export const MUTANT_TESTS = "integration/tools/simulate/{mutants,record-search}.nightly.test.ts";
 
 export interface Group {
   readonly about: string;
@@ -43,8 +44,6 @@ export interface Group {
 }
 
 const CORES = availableParallelism();
-/** Each of these tests starts several processes, and another group runs at the same time. */
-const FEW = Math.min(Math.ceil(CORES / 2), 4);
 
 /** A file belongs to the first group that matches it. */
 export const GROUPS = {
@@ -61,28 +60,21 @@ export const GROUPS = {
     workers: 1,
     usesServers: true,
   },
-  adapters: {
-    about: "each adapter with its real server",
-    files: [`integration/adapters/{${Object.keys(SUITES).join(",")}}/**`],
-    // Most of the time, these tests wait for a server that is unavailable.
-    workers: 3,
-    usesServers: true,
-  },
-  released: {
-    about: "this code together with earlier releases",
-    files: ["integration/released/**"],
-    workers: FEW,
-    usesServers: true,
-  },
   simulations: {
     about: "faults and large clusters in virtual time; needs only Node.js",
     files: ["packages/!(cli|conformance)/test/**/*.{slow,nightly}.test.ts", MUTANT_TESTS],
     workers: CORES,
   },
-  system: {
-    about: "clusters with real servers and network namespaces",
-    files: ["integration/**/*.slow.test.ts", ...NIGHTLY_TESTS],
-    workers: FEW,
+  servers: {
+    about: "real servers, network namespaces and earlier releases",
+    files: [
+      `integration/adapters/{${Object.keys(SUITES).join(",")}}/**`,
+      "integration/released/**",
+      "integration/**/*.slow.test.ts",
+      ...NIGHTLY_TESTS,
+    ],
+    // These tests wait most of the time, but need a processor at once when the wait ends.
+    workers: CORES + 3,
     usesServers: true,
   },
   processes: {
@@ -100,10 +92,11 @@ export const GROUP_NAMES = Object.keys(GROUPS) as GroupName[];
 /** The variable that limits a run of vitest to one group. */
 export const GROUP_VARIABLE = "ROLLCALL_TEST_GROUP";
 
-/** If this variable is set, vitest leaves out {@link NIGHTLY_TESTS}. */
-export const WITHOUT_NIGHTLY_VARIABLE = "ROLLCALL_WITHOUT_NIGHTLY";
-
 export const isIn = (group: readonly string[], file: string) => group.some((pattern) => matchesGlob(file, pattern));
+
+/** Whether a test file belongs to a tier. Without a tier, all files do. */
+export const isOfTier = (file: string, tier = process.env[TIER_VARIABLE]) =>
+  !tier || isIn(NIGHTLY_TESTS, file) === (tier === "nightly");
 
 export const groupOf = (file: string) => GROUP_NAMES.find((name) => isIn(GROUPS[name].files, file)) ?? "quick";
 

@@ -1,14 +1,13 @@
 import { relative } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { suiteOf } from "./test-groups.ts";
 import { REPOSITORY } from "./workspace.ts";
 
 /** Short files that run a long series of cases. In a fresh clone, vitest takes the size of a file for its duration. */
-const LONG = /(conformance|leases|mutants|deployments|create-discovery)[^/]*$/;
+const LONG = /(conformance|variants|faults|incidents|linearizability/|mutants|deployments|create-discovery)[^/]*$/;
 
-/** Orders test files suite by suite. Long files begin first, because they would otherwise run alone at the end. */
+/** Long files begin first, because they would otherwise run alone at the end. */
 export function compareTests(a: string, b: string): number {
-  return (suiteOf(a) ?? "").localeCompare(suiteOf(b) ?? "") || Number(LONG.test(b)) - Number(LONG.test(a));
+  return Number(LONG.test(b)) - Number(LONG.test(a));
 }
 
 /** Applies {@link compareTests} within each project. */

@@ -3,7 +3,7 @@
  * the results. A missing server is not an error here; `ROLLCALL_REQUIRE` lists those that tests require.
  */
 
-import type { Found } from "../../../scripts/lib/server-report.ts";
+import { type Found, isLeftOut } from "../../../scripts/lib/server-report.ts";
 import { findBind } from "./bind.ts";
 import { findConsul } from "./consul.ts";
 import { findAvahi } from "./dns/avahi.ts";
@@ -96,5 +96,5 @@ const unknown = names.find((name) => !Object.hasOwn(SERVERS, name));
 if (unknown !== undefined)
   throw new Error(`There is no server "${unknown}". Choose: ${Object.keys(SERVERS).join(", ")}.`);
 for (const name of Object.keys(SERVERS) as ServerName[]) {
-  if (names.length === 0 || names.includes(name)) await fetchServer(name);
+  if ((names.length === 0 || names.includes(name)) && !isLeftOut(name)) await fetchServer(name);
 }

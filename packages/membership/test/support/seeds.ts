@@ -1,16 +1,13 @@
 /** The number of seeds that run of a series of `count`. */
 function lengthOf(count: number): number {
-  const { CI, ROLLCALL_SEEDS = CI ? "all" : undefined } = process.env;
+  const { ROLLCALL_SEEDS } = process.env;
   if (ROLLCALL_SEEDS === undefined) return Math.min(Math.ceil(count / 5), 10);
   if (ROLLCALL_SEEDS === "all") return count;
   if (/^[1-9]\d*$/.test(ROLLCALL_SEEDS)) return Number(ROLLCALL_SEEDS);
   throw new Error(`ROLLCALL_SEEDS must be "all" or a number of seeds, not "${ROLLCALL_SEEDS}".`);
 }
 
-/**
- * A series of seeds. CI runs all `count` of them. Other runs take the first fifth, and at most ten, unless
- * `ROLLCALL_SEEDS` is `all` or a number.
- */
+/** A series of seeds: the first fifth of `count`, and at most ten, unless `ROLLCALL_SEEDS` is `all` or a number. */
 export function seeds(count: number, first = 1): number[] {
   return Array.from({ length: lengthOf(count) }, (_, index) => first + index);
 }

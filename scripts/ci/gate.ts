@@ -1,0 +1,63 @@
+/** The checks that each change has to pass. */
+import { LOCAL_CHECKS, ONLINE_CHECKS } from "../lib/checks.ts";
+import { testStep } from "../lib/chosen-tests.ts";
+import { runSteps, type Step, type StepResult } from "../lib/steps.ts";
+import { SERVERS_STEP } from "../lib/unsteady.ts";
+import { OTHER_PROJECTS } from "../lib/workspace.ts";
+import { benchmark, npmRun, simulation, slowTests } from "./commands.ts";
+
+export const GATE_PARTS = ["checks", "simulations", "tests", "servers", "packages"] as const;
+
+const FETCH: Step = {
+  name: "fetch servers",
+  command: ["node", "integration/harness/servers/fetch.ts"],
+  givesWay: true,
+};
+const QUICK_TESTS: Step = { name: "npm test", command: npmRun("test"), env: { ROLLCALL_SEEDS: "all" } };
+const INSTALLS = OTHER_PROJECTS.map(
+  (project): Step => ({ name: `install ${project}`, command: ["npm", "ci", "--prefer-offline", "--prefix", project] }),
+);
+const CHECKS: readonly Step[] = [
+  ...LOCAL_CHECKS,
+  ...ONLINE_CHECKS,
+  { name: "bills of materials", command: ["node", "scripts/sbom.ts"] },
+  { name: "documentation", command: npmRun("docs:build") },
+];
+/** The night continues each series of seeds. */
+const SIMULATIONS = [
+  "--seeds 30 --twice 30",
+  "--sides --seeds 20 --nodes 2-14",
+  "--outages --seeds 20 --nodes 1-14",
+  "--planned --seeds 20",
+  "--misbehaving --seeds 4",
+  "--stored --seeds 12 --twice 12",
+  "--transfers --seeds 2",
+].map((options) => simulation(`${options} --workers 1`));
+
+/** @param only the one part to run */
+export async function runGate(only: string | undefined): Promise<StepResult[]> {
+  const run = (part: (typeof GATE_PARTS)[number], steps: readonly Step[], isBackground = false) =>
+    runSteps(only === undefined || only === part ? steps : [], isBackground && only === undefined);
+
+  const fetching = run("servers", [FETCH]);
+  const first = [
+    ...(await run("tests", [QUICK_TESTS, testStep("processes")])),
+    // Only now, so that the tests so far have shown that they need none of them.
+    ...(await run("checks", INSTALLS)),
+  ];
+  // No result of the checks and the simulations depends on time, so they run while the other steps wait.
+  const computing = Promise.all([
+    run("checks", CHECKS, true),
+    run("simulations", SIMULATIONS, true),
+    fetching.then(() => run("simulations", [{ ...testStep("simulations"), givesWay: true }])),
+  ]);
+  return [
+    ...first,
+    ...(await fetching),
+    ...(await run("servers", [slowTests(SERVERS_STEP, "--servers", "--alone")])),
+    ...(await run("packages", [slowTests("tests: packaging", "--packaging")])),
+    ...(await computing).flat(),
+    // Alone. Fails when calls or actors cost several times their limits.
+    ...(await run("packages", [benchmark("calls --quick --check")])),
+  ];
+}
