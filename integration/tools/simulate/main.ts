@@ -9,7 +9,7 @@ import { parseRange, parseSeeds, type SeedRange } from "./lib/seed-range.ts";
 import { makePlan } from "./misbehaving/plan.ts";
 import { makeOutagePlan } from "./outages/outage-plan.ts";
 import { makeSidesPlan } from "./sides/sides-plan.ts";
-import { makeStoredPlan } from "./stored/stored-steps.ts";
+import { makeStoredPlan } from "./stored/stored-plan.ts";
 import { makeTransfersPlan } from "./transfers/transfers-plan.ts";
 
 const HELP = `npm run simulate -- [options]
@@ -19,14 +19,14 @@ const HELP = `npm run simulate -- [options]
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
   --misbehaving    scenarios whose programs hang, throw, block and give up; counts the kinds of violations
-  --stored         scenarios whose actors and job have a store that stalls, fails and loses responses
-  --transfers      the faults of --stored, for wallets with lists, idempotency keys and sends
+  --stored         every kind of work on the same stored keys, under all faults; checks each guarantee
+  --transfers      most faults of --stored, for wallets with lists, idempotency keys and sends
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
   --outages        one fault or two in a cluster with a backend; also checks that keys respond in time
   --faults 5       with --outages: so many faults, without a deadline for the keys
   --check TEXT     checks only the invariants whose name contains this text: "state", "no call"
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
-  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6; with --sides 2-200; with --outages 1-200)
+  --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6, --stored 2-20, --sides 2-200, --outages 1-200)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
   --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --misbehaving 1024)
   --workers 2      number of processes (default: 2)
@@ -90,12 +90,12 @@ async function main(): Promise<number> {
     if (misbehaving && (planned || options.nodes !== undefined || options.steps !== undefined)) {
       throw new Error("--misbehaving excludes --planned, --nodes and --steps");
     }
-    if (stored && (misbehaving || planned || options.nodes !== undefined || options.steps !== undefined)) {
-      throw new Error("--stored excludes --misbehaving, --planned, --nodes and --steps");
+    if (stored && (misbehaving || planned || options.steps !== undefined)) {
+      throw new Error("--stored excludes --misbehaving, --planned and --steps");
     }
     const nodes = parseRange(
       "--nodes",
-      options.nodes ?? (planned ? "3-6" : sides ? "2-200" : outages ? "1-200" : "5-9"),
+      options.nodes ?? (planned ? "3-6" : sides ? "2-200" : outages ? "1-200" : stored ? "2-20" : "5-9"),
     );
     if (nodes.least < 2 && !outages) throw new Error(`--nodes takes numbers from 2, not ${options.nodes}`);
     const steps = parseRange("--steps", options.steps ?? (planned ? "8" : "25")).most;
@@ -170,7 +170,7 @@ function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
   if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"], Number(options.faults ?? 0)).about;
   if (options.transfers) return makeTransfersPlan(seed).about;
-  if (options.stored) return makeStoredPlan(seed).about;
+  if (options.stored) return makeStoredPlan(seed, task.nodes as Task["nodes"]).about;
   return options.misbehaving ? makePlan(seed).about : describeStory(seed, task);
 }
 

@@ -25,8 +25,8 @@ export interface Mutant extends Patch {
   /** Whether scenarios with a store have to detect it. */
   readonly stored?: boolean;
   /**
-   * For a fault that is rare otherwise. With a store: the step that the scenarios repeat, such as `kill while the store
-   * fails`. With a backend or with `operations`: a regular expression that their description has to match.
+   * For a fault that is rare otherwise: a regular expression that the description of a scenario has to match. It applies
+   * with `stored`, `outages` or `operations`.
    */
   readonly focus?: string;
   /** Replaces the generated operations of the scenarios with faults. */

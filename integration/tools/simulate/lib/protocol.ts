@@ -8,7 +8,7 @@ export interface Task {
   readonly plannedMoves?: boolean;
   /** Whether the programs are misbehaving. The seed alone decides the size and the steps then. */
   readonly misbehaving?: boolean;
-  /** Whether the actors have a store with faults. The seed alone decides the size and the steps then. */
+  /** Whether the actors have a store with faults. The seed decides the steps then. */
   readonly stored?: boolean;
   /** Like `stored`, for actors with lists, idempotency keys and sends. */
   readonly transfers?: boolean;

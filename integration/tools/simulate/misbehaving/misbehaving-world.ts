@@ -64,6 +64,10 @@ export class MisbehavingWorld {
   readonly violations = new Map<Rule, Violation>();
   /** The nodes on which a program is to block the event loop, in the middle of a method. */
   readonly blockNext = new Set<MisbehavingNode>();
+  /** The nodes whose readiness check fails. */
+  readonly unready = new Set<MisbehavingNode>();
+  /** The nodes that get too little processor time. Remove a node to end that. */
+  readonly throttled = new Set<MisbehavingNode>();
   /** When the last pause of any node ended, or will end. */
   pausedUntil = Number.NEGATIVE_INFINITY;
   /** Whether the steps are over. The programs begin nothing misbehaving then. */
@@ -77,8 +81,7 @@ export class MisbehavingWorld {
     this.random = seededRandom(`${plan.seed} misbehaving world`);
     this.cluster = new SimulatedCluster({
       seed: plan.seed,
-      discovery: true,
-      leases: true,
+      ...(plan.strategy === "backend" ? { backend: true } : { discovery: true, leases: true }),
       retransmits: true,
       trace: this.frames,
     });
@@ -122,7 +125,7 @@ export class MisbehavingWorld {
           settings.discovery = settings.lease = undefined;
           settings.leadership.minimumMembers = 1;
         }
-        settings.downing = STRATEGIES[strategy]();
+        if (strategy !== "default" && strategy !== "backend") settings.downing = STRATEGIES[strategy]();
         if (strategy === "keepMajority") settings.formation.minimumMembers = Math.floor(size / 2) + 1;
         settings.actors.types = knowsMoney ? [MONEY] : [];
         settings.logger = { debug() {}, info() {}, warn: log("warn"), error: log("error") };
@@ -156,6 +159,21 @@ export class MisbehavingWorld {
     this.pausedUntil = Math.max(this.pausedUntil, node.pausedUntil);
     this.cluster.pause(node.system, ms);
     return this.sleep(node, ms);
+  }
+
+  /** Blocks processes for half of the time, as a CPU limit does. The blocks are too short to count as pauses. */
+  throttle(nodes: readonly MisbehavingNode[]): void {
+    const blockMs = pick(this.random, [100, 300, 300, 400]);
+    const block = (node: MisbehavingNode) => {
+      if (!this.throttled.has(node) || !this.cluster.isRunning(node.system)) return;
+      this.cluster.pause(node.system, blockMs);
+      this.cluster.clock.schedule(between(this.random, 1.5, 2.5) * blockMs, () => block(node));
+    };
+    for (const node of nodes) {
+      this.tell(`${node.host} is throttled in blocks of ${blockMs} ms`);
+      this.throttled.add(node);
+      block(node);
+    }
   }
 
   /** Whether a pause may have delayed something that began at this time. */

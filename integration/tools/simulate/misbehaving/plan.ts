@@ -22,7 +22,10 @@ const HABITS = [
 
 export type Step = (typeof MOVES)[number] | (typeof FAULTS)[number];
 export type Habit = (typeof HABITS)[number];
-export type Strategy = "timeoutDowning" | "keepMajority" | "leaseMajority";
+/** With `default` and `backend`, the program sets no strategy. */
+export type Strategy = "default" | "backend" | "timeoutDowning" | "keepMajority" | "leaseMajority";
+
+export const keepsOneSide = (strategy: Strategy) => strategy !== "default" && strategy !== "timeoutDowning";
 
 /** A scenario with misbehaving programs. */
 export interface Plan {

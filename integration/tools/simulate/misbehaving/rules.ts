@@ -1,3 +1,5 @@
+import type { GUARANTEES } from "../stored/rules.ts";
+
 /** The invariants of scenarios with misbehaving programs. Each name begins with its topic. */
 export const RULES = Object.freeze({
   writable: "fences: after the healing, every entity can write again",
@@ -28,22 +30,6 @@ export const RULES = Object.freeze({
   waitsForOwner: "after a crash: calls that were never sent wait for the next owner",
 });
 
-/** The invariants of scenarios with a store. */
-export const STORE_RULES = Object.freeze({
-  kept: "store: no confirmed write is lost",
-  durable: "store: no write is seen before it is durable",
-  undone: "store: a call that throws writes nothing",
-  alarmKept: "store: no alarm is lost",
-  alarmDue: "store: only an alarm that is set and due fires",
-  writable: "store: after the faults, every actor can write again",
-  linearizable: "store: each history is linearizable",
-  owner: "store: no read or handler begins on an instance that was replaced",
-  oneSide: "store: after 15 s, one side writes each key",
-  moves: "store: the keys of a node that has lost the store move",
-  readsGoOn: "store: reads go on while no node reaches the store",
-  jobOnce: "store: no time of a job runs twice",
-});
-
 /** The invariants of scenarios with lists, idempotency keys and sends. */
 export const TRANSFER_RULES = Object.freeze({
   entries: "lists: no stored entry is lost, doubled or out of order",
@@ -60,7 +46,7 @@ export const TRANSFER_RULES = Object.freeze({
 export type Rule =
   | (typeof TRANSFER_RULES)[keyof typeof TRANSFER_RULES]
   | (typeof RULES)[keyof typeof RULES]
-  | (typeof STORE_RULES)[keyof typeof STORE_RULES];
+  | (typeof GUARANTEES)[keyof typeof GUARANTEES];
 
 /** The first violation of a rule in a scenario. */
 export interface Violation {

@@ -1,83 +1,83 @@
 import type { Mutant } from "../lib/bundle.ts";
-import { STORE_RULES } from "../misbehaving/rules.ts";
+import { GUARANTEES } from "../stored/rules.ts";
 
 const STORAGE = "packages/actors/src/storage";
 
 const FAULTS: readonly Mutant[] = [
   {
-    invariant: STORE_RULES.kept,
+    invariant: GUARANTEES.kept,
     fault: "a fenced write counts as written",
     file: "packages/actors/src/storage/io/commit-queue.ts",
     edits: [['if (results[at] === "ok") writer.written(', "if (results[at]) writer.written("]],
   },
   {
-    invariant: STORE_RULES.kept,
+    invariant: GUARANTEES.kept,
     fault: "a commit that has failed counts as written",
     file: "packages/actors/src/storage/io/commit-queue.ts",
     edits: [["void this.repeat(failed, error, begunAt);", "for (const { writer } of failed) writer.written();"]],
   },
   {
-    invariant: STORE_RULES.durable,
+    invariant: GUARANTEES.durable,
     fault: "a response waits for the commit in flight, and not for its own",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["needsNext ? this.#next : this.#inFlight?.outputs;", "this.#inFlight?.outputs ?? this.#next;"]],
   },
   {
-    invariant: STORE_RULES.durable,
+    invariant: GUARANTEES.durable,
     fault: "the error of a method does not wait for earlier writes",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.gate.undo(this);", "this.gate.undo(this);\nreturn this.#end.fail(thrown);"]],
   },
   {
-    invariant: STORE_RULES.durable,
+    invariant: GUARANTEES.durable,
     fault: "the values of a stream do not wait for the commit",
     file: `${STORAGE}/instance/stored-instance.ts`,
     edits: [["if (this.isOpen()) return value;", "return value;"]],
   },
   {
-    invariant: STORE_RULES.durable,
+    invariant: GUARANTEES.durable,
     fault: "calls to other actors do not wait for the commit",
     file: "packages/actors/src/kernel/definition/reference.ts",
     edits: [["const scope = outputScope();", "const scope = undefined;"]],
   },
   {
-    invariant: STORE_RULES.durable,
+    invariant: GUARANTEES.durable,
     fault: "topic messages do not wait for the commit",
     file: "packages/topics/src/topic.ts",
     edits: [["const scope = outputScope();", "const scope = undefined;"]],
   },
   {
-    invariant: STORE_RULES.undone,
+    invariant: GUARANTEES.undone,
     fault: "the writes of a method that throws are committed",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.gate.undo(this);", ""]],
   },
   {
-    invariant: STORE_RULES.alarmKept,
+    invariant: GUARANTEES.alarmKept,
     fault: "an alarm that its handler has set again is deleted",
     file: `${STORAGE}/alarms/instance-alarms.ts`,
     edits: [["firing.next === alarm ? alarm.successor : firing.next", "undefined"]],
   },
   {
-    invariant: STORE_RULES.alarmKept,
+    invariant: GUARANTEES.alarmKept,
     fault: "the alarms in the store do not wake their actors",
     file: "packages/actors/src/storage/alarms/type-alarms.ts",
     edits: [["this.#timers.list(nameOf(key), at);", ""]],
   },
   {
-    invariant: STORE_RULES.alarmDue,
+    invariant: GUARANTEES.alarmDue,
     fault: "a deleted alarm stays in the store",
     file: `${STORAGE}/gate/contents.ts`,
     edits: [["return { state, alarms };", "return { state, alarms: alarms.filter(({ at }) => at !== null) };"]],
   },
   {
-    invariant: STORE_RULES.writable,
+    invariant: GUARANTEES.writable,
     fault: "an instance keeps running after a failed commit",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.drop();", ""]],
   },
   {
-    invariant: STORE_RULES.jobOnce,
+    invariant: GUARANTEES.jobOnce,
     fault: "a job claims a time without comparing it with the stored one",
     focus: "partition while the store is cut off",
     file: "packages/schedule/src/job-record.ts",

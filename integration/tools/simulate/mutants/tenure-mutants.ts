@@ -1,18 +1,18 @@
 import type { Mutant } from "../lib/bundle.ts";
-import { STORE_RULES } from "../misbehaving/rules.ts";
+import { GUARANTEES } from "../stored/rules.ts";
 
 const TENURE = "packages/actors/src/storage/session";
 const STORAGE = "packages/actors/src/storage";
 
 const FAULTS: readonly Mutant[] = [
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a tenure is revoked without waiting for its time",
     file: `${TENURE}/one-writer.ts`,
     edits: [["return since + Math.max(", "return since + 0 * Math.max("]],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a renewal is trusted from its response on",
     focus: "pause in a renewal",
     file: `${TENURE}/tenure.ts`,
@@ -21,33 +21,33 @@ const FAULTS: readonly Mutant[] = [
     ],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a node whose tenure was revoked keeps its actors",
     focus: "partition while the store is cut off",
     file: `${TENURE}/tenure.ts`,
     edits: [["if (record?.term !== this.term?.number) this.#end(true);", "if (record === undefined) this.#beat++;"]],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a slot is given back while its actors run",
     file: `${TENURE}/shard-lock.ts`,
     edits: [["this.#owner.vacate(this.#shard, false);", "this.#users = 0;\nthis.#giveBack();"]],
   },
   {
-    invariant: STORE_RULES.oneSide,
+    invariant: GUARANTEES.oneWriter,
     fault: "each side may ask for each slot",
     file: `${TENURE}/shard-lock.ts`,
     edits: [['isOutranked || demand === "alarm"', "false"]],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "the tenure is checked when a call begins, and not when its outputs leave",
     focus: "pause in a method",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [['this.#isKnownOpen && this.permit.state() === "valid"', "this.#isKnownOpen"]],
   },
   {
-    invariant: STORE_RULES.owner,
+    invariant: GUARANTEES.owner,
     fault: "calls and alarms begin without a tenure",
     file: `${STORAGE}/instance/stored-instance.ts`,
     edits: [
@@ -56,33 +56,33 @@ const FAULTS: readonly Mutant[] = [
     ],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a node without the store reads on although its members do not vouch for it",
     focus: "pause of an isolated node",
     file: `${TENURE}/witnesses.ts`,
     edits: [["if (id === self.id || !isLiving(member)) continue;", "if (id) continue;"]],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a node without the store reads on after it has downed the other side",
     focus: "partition while the store is cut off",
     file: `${TENURE}/witnesses.ts`,
     edits: [[" || this.#lostAt > workedAt || this.#mayHaveRival()", ""]],
   },
   {
-    invariant: STORE_RULES.readsGoOn,
+    invariant: GUARANTEES.readsGoOn,
     fault: "the responses of members extend no trust",
     file: `${TENURE}/witnesses.ts`,
     edits: [["term.trustUntil(vouchedUntil(vouchedAt));", ""]],
   },
   {
-    invariant: STORE_RULES.moves,
+    invariant: GUARANTEES.moves,
     fault: "a node that alone has lost the store keeps its slots",
     file: "packages/actors/src/sharding/hosts/host-machine.ts",
     edits: [["this.#lack.sumMs >= LACK_MS", "false"]],
   },
   {
-    invariant: STORE_RULES.linearizable,
+    invariant: GUARANTEES.linearizable,
     fault: "a holder that was never a member counts as gone",
     file: `${TENURE}/other-tenures.ts`,
     edits: [

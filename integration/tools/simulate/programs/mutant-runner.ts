@@ -3,11 +3,13 @@
  * its own process.
  */
 import { describeScenario, type Operation } from "@rollcall/testkit";
+import type { Task } from "../lib/protocol.ts";
 import { runScenario } from "../lib/run-scenario.ts";
 import { makeOutagePlan } from "../outages/outage-plan.ts";
 import { runOutages } from "../outages/run-outages.ts";
 import { runSides } from "../sides/run-sides.ts";
 import { runStored } from "../stored/run-stored.ts";
+import { makeStoredPlan } from "../stored/stored-plan.ts";
 import { runTransfers } from "../transfers/run-transfers.ts";
 
 export interface MutantTask {
@@ -49,14 +51,13 @@ async function firstFailure({
   transfers,
   ...task
 }: MutantTask): Promise<Finding> {
-  const scenario = plannedMoves
-    ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const)
-    : ({ nodes: sides ? ([2, 30] as const) : outages ? ([1, 6] as const) : ([5, 9] as const), steps: 25 } as const);
+  const nodes: Task["nodes"] = sides ? [2, 30] : outages ? [1, 6] : stored ? [2, 20] : [5, 9];
+  const scenario = plannedMoves ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const) : { nodes, steps: 25 };
   const runWithStore = stored ? runStored : transfers ? runTransfers : undefined;
   const run = runWithStore ?? (sides ? runSides : outages ? runOutages : runScenario);
-  const about = (seed: number) =>
-    outages ? makeOutagePlan(seed, scenario.nodes).about : describeScenario(seed, scenario);
-  const focus = outages || task.operations ? task.focus : undefined;
+  const makePlan = outages ? makeOutagePlan : stored ? makeStoredPlan : undefined;
+  const about = (seed: number) => makePlan?.(seed, nodes).about ?? describeScenario(seed, scenario);
+  const focus = makePlan || task.operations ? task.focus : undefined;
   const isInFocus = (seed: number) => focus === undefined || new RegExp(focus).test(about(seed));
   for (let turn = 0, tried = 0; tried <= lastSeed; turn++) {
     const seed = turn === 0 ? knownSeed : turn;

@@ -1,69 +1,79 @@
 import { SimulatedStore, seededRandom } from "@rollcall/testkit";
 import type { Report, Task } from "../lib/protocol.ts";
-import { type MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
+import { failureOf, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { pick } from "../misbehaving/plan.ts";
-import { STORE_RULES } from "../misbehaving/rules.ts";
+import type { Rule } from "../misbehaving/rules.ts";
 import { type Played, report } from "../misbehaving/run-misbehaving.ts";
-import { LedgersProgram } from "./ledgers-program.ts";
-import { RegistersProgram } from "./registers-program.ts";
+import { checkAtRest } from "./checks/at-rest.ts";
+import { Audit } from "./checks/audit.ts";
+import { CallLog } from "./checks/call-log.ts";
+import { Conditions } from "./checks/conditions.ts";
+import { Database, recordOf } from "./checks/database.ts";
+import { Instances } from "./checks/instances.ts";
+import { Journal } from "./checks/journal.ts";
+import { KEYS } from "./program/keys.ts";
+import { LedgersProgram } from "./program/ledgers-program.ts";
+import type { Scene } from "./program/scene.ts";
+import { GUARANTEES } from "./rules.ts";
 import { SteadyFaults } from "./steady-faults.ts";
 import { StoreConnections } from "./store-connections.ts";
-import { makeStoredPlan, type StoredPlan, StoredSteps } from "./stored-steps.ts";
-
-/** The time without calls at the end, in milliseconds. It outlasts the latest alarm by more than a minute. */
-const REST_MS = 100_000;
-
-type StoredTask = Task & { readonly focus?: string | undefined };
+import { makeStoredPlan } from "./stored-plan.ts";
+import { StoredSteps } from "./stored-steps.ts";
 
 /** Runs the scenario with a store of one seed to its end, and reports each rule that it violates. */
-export function runStored(task: StoredTask, onTrace?: (line: string) => void): Promise<Report> {
+export function runStored(task: Task, onTrace?: (line: string) => void): Promise<Report> {
   return report(task, (tell) => play(task, tell), onTrace);
 }
 
-async function play({ focus, seed }: StoredTask, onTrace?: (line: string) => void): Promise<Played> {
-  const plan = makeStoredPlan(seed, focus);
+async function play({ check, nodes, seed }: Task, onTrace?: (line: string) => void): Promise<Played> {
+  const plan = makeStoredPlan(seed, nodes);
   const world = new MisbehavingWorld(plan, onTrace);
   const { clock } = world.cluster;
   const random = seededRandom(`${seed} store`);
   const store = new SimulatedStore({ clock, random, lagMs: [1, pick(random, [5, 30, 300])] });
   const connections = new StoreConnections(world, store, plan.hasPeek);
-  const storeOf = (node: MisbehavingNode) => connections.of(node);
-  const program = new LedgersProgram(world, store, storeOf);
-  const registers = new RegistersProgram(world, storeOf);
-  world.programs.push(program, registers);
-  await perform(
-    plan,
-    world,
-    new StoredSteps(world, store, connections),
-    new SteadyFaults(world, store, registers),
-    program,
-  );
-  registers.history.check();
-  // Frames contain the names of streams, whose numbers go on from one scenario of a process to the next.
-  const frames = { frames: world.frames.frames, digest: program.history.writes.digest };
-  return { frames, plan, now: world.now, violations: world.violations };
-}
+  const steps = new StoredSteps(world, store, connections);
+  const database = new Database(store);
+  const conditions = new Conditions(world);
+  const journal = new Journal(world, database);
+  const calls = new CallLog(world, journal, connections);
+  const scene: Scene = { world, journal, calls, instances: new Instances(world, conditions), load: "quick work" };
+  const program = new LedgersProgram(scene, {
+    idleMs: plan.idleMs,
+    storeOf: (node) => plan.strategy === "backend" || connections.of(node),
+  });
+  world.programs.push(program);
 
-async function perform(
-  plan: StoredPlan,
-  world: MisbehavingWorld,
-  steps: StoredSteps,
-  steady: SteadyFaults,
-  program: LedgersProgram,
-): Promise<void> {
-  const { clock } = world.cluster;
+  /** The search for a mutant needs no more than one violation. */
+  const isDecided = () => world.violations.has(check as Rule);
+  const recovers = async () => !isDecided() && (await steps.recover(GUARANTEES.recovers));
+  const played = (): Played => {
+    new Audit(world, journal, calls).check();
+    // Frames contain the names of streams, whose numbers go on from one scenario of a process to the next.
+    const frames = { frames: world.frames.frames, digest: journal.trace.digest };
+    return { frames, plan, now: world.now, violations: world.violations };
+  };
+
   for (let count = 0; count < plan.size; count++) await world.start();
-  if (!(await steps.recover())) return;
+  if (!(await recovers())) return played();
   program.begin();
   await clock.advance(3_000);
-  await steady.perform(plan.steady);
-  if (!(await steps.recover())) return;
-  for (const step of plan.events) await steps.perform(step);
+  conditions.begins(plan.steady);
+  await new SteadyFaults(store, program).perform(plan.steady);
+  if (!(await recovers())) return played();
+  conditions.recovered();
+
+  scene.load = "everything";
+  // A node of an earlier release loads records without asking their owners.
+  world.repeat(8_000, () => void failureOf(store.connect().claim([recordOf(pick(world.random, KEYS))])));
+  for (const step of plan.events) {
+    conditions.begins(...step);
+    await steps.perform(step);
+    if (isDecided()) break;
+  }
   world.isOver = true;
-  if (!(await steps.recover())) return;
+  if (!(await recovers())) return played();
   world.tell("the cluster rests");
-  await clock.advance(REST_MS);
-  // The other checks hold for a program that never gets a response.
-  if (program.history.confirmed === 0) world.violate(STORE_RULES.writable, "no write was confirmed before the rest");
-  if (await steps.recover()) await program.checkAtRest();
+  await checkAtRest(program, database);
+  return played();
 }

@@ -1,54 +1,103 @@
 import type { SimulatedStore } from "@rollcall/testkit";
 import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
-import { pick } from "../misbehaving/plan.ts";
-import { STORE_RULES } from "../misbehaving/rules.ts";
-import { REGISTERS, type RegistersProgram } from "./registers-program.ts";
+import { between, keepsOneSide, pick } from "../misbehaving/plan.ts";
+import { ADD, READ, type Request } from "./program/caller.ts";
+import { BUSY_KEYS, KEYS, QUIET_KEYS } from "./program/keys.ts";
+import type { LedgersProgram } from "./program/ledgers-program.ts";
+import { GUARANTEES } from "./rules.ts";
 
-export const STEADY_FAULTS = ["long partition", "one node loses the store", "outage", "second cluster"] as const;
-/** Three faults of one node, which random steps rarely combine. Only a focus selects it. */
-export const ISOLATED_PAUSE = "pause of an isolated node";
+export const STEADY_FAULTS = [
+  "long partition",
+  "long throttled partition",
+  "one node loses the store",
+  "outage",
+  "second cluster",
+  "pause of an isolated node",
+  "failing readiness check",
+] as const;
 
-export type SteadyFault = (typeof STEADY_FAULTS)[number] | typeof ISOLATED_PAUSE;
+export type SteadyFault = (typeof STEADY_FAULTS)[number];
 
-type Call = (node: MisbehavingNode, key: string) => Promise<boolean>;
+type Side = readonly MisbehavingNode[];
+
+/** A losing side that is still up after this time has stayed up, in milliseconds. */
+const DECISION_MS = 90_000;
 
 /** One fault at a time in a healthy cluster, for the promises of what goes on meanwhile. */
 export class SteadyFaults {
   readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
-  readonly #registers: RegistersProgram;
+  readonly #program: LedgersProgram;
 
-  constructor(world: MisbehavingWorld, store: SimulatedStore, registers: RegistersProgram) {
-    this.#world = world;
+  constructor(store: SimulatedStore, program: LedgersProgram) {
+    this.#world = program.scene.world;
     this.#store = store;
-    this.#registers = registers;
+    this.#program = program;
   }
 
   async perform(fault: SteadyFault): Promise<void> {
     const world = this.#world;
-    const victim = pick(world.random, world.active);
+    // The oldest node runs the singletons and the jobs, so it has most to lose.
+    const victim = pick(world.random, world.random() < 0.6 ? world.active.slice(0, 1) : world.active);
     world.tell(`step: ${fault}`);
     if (fault === "long partition") await this.#partition(victim);
     if (fault === "one node loses the store") await this.#cutOff(victim);
     if (fault === "outage") await this.#outage();
     if (fault === "second cluster") await this.#secondCluster();
-    if (fault === ISOLATED_PAUSE) await this.#pauseIsolated(victim);
+    if (fault === "long throttled partition") await this.#throttledPartition(victim);
+    if (fault === "failing readiness check") await this.#failReadiness(victim);
+    if (fault === "pause of an isolated node") await this.#pauseIsolated(victim);
     world.tell("the fault is over");
     this.#store.recover();
     world.cluster.network.heal();
+    world.throttled.clear();
+    world.unready.clear();
   }
 
   async #partition(victim: MisbehavingNode): Promise<void> {
+    const sides = this.#divide(victim, Math.floor(this.#world.plan.size / 2));
+    await this.#separate(sides);
+    await this.#requireOneWriter(sides);
+  }
+
+  /** The guarantees name no time in which the keys of throttled nodes respond. */
+  async #throttledPartition(victim: MisbehavingNode): Promise<void> {
     const world = this.#world;
-    const nodes = [victim, ...world.running.filter((node) => node !== victim)];
-    const count = Math.floor(nodes.length / 2);
-    const sides = [nodes.slice(0, count), nodes.slice(count)];
-    world.cluster.network.partition(...sides.map((side) => side.map(({ host }) => host)));
+    const sides = this.#divide(victim, Math.max(1, Math.floor(between(world.random, 0.35, 0.5) * world.plan.size)));
+    world.throttle(sides[0]);
+    await world.cluster.clock.advance(between(world.random, 2_000, 8_000));
+    await this.#separate(sides);
+  }
+
+  #divide(victim: MisbehavingNode, count: number): [withVictim: Side, others: Side] {
+    const nodes = [victim, ...this.#world.running.filter((node) => node !== victim).reverse()];
+    return [nodes.slice(0, count), nodes.slice(count)];
+  }
+
+  /** Begins a partition, and waits until the strategy has dealt with it. */
+  async #separate(sides: readonly Side[]): Promise<void> {
+    const world = this.#world;
+    const { clock, network } = world.cluster;
+    const hosts = sides.map((side) => side.map(({ host }) => host));
+    const areBothUp = () => hosts.every((side) => world.active.some(({ host }) => side.includes(host)));
+    world.tell(`${hosts[0]?.join(", ")} cannot reach the others`);
+    network.partition(...hosts);
     // With a lease, one of two equal sides starts the instances later.
-    await world.cluster.clock.advance(
-      world.plan.strategy === "leaseMajority" && nodes.length % 2 === 0 ? 30_000 : 15_000,
+    await clock.advance(
+      world.plan.strategy === "leaseMajority" && sides[0]?.length === sides[1]?.length ? 30_000 : 15_000,
     );
-    await this.#requireOneSide(sides);
+    if (!keepsOneSide(world.plan.strategy)) return;
+    for (const until = world.now + DECISION_MS; areBothUp() && world.now < until; ) await clock.advance(1_000);
+    if (areBothUp()) world.violate(GUARANTEES.oneSide, `${hosts.join(" and ")} are both up`);
+  }
+
+  async #failReadiness(victim: MisbehavingNode): Promise<void> {
+    const world = this.#world;
+    world.unready.add(victim);
+    await world.cluster.clock.advance(between(world.random, 0, 4_000));
+    for (const key of BUSY_KEYS)
+      void this.#program.callerOf(victim).call(key, (ledger, call) => ledger.remind(call, "slow"));
+    await world.cluster.clock.advance(between(world.random, 8_000, 20_000));
   }
 
   async #secondCluster(): Promise<void> {
@@ -61,7 +110,7 @@ export class SteadyFaults {
     );
     const stranger = await world.start(host, true);
     await world.cluster.clock.advance(15_000);
-    await this.#requireOneSide([first, [stranger]]);
+    await this.#requireOneWriter([first, [stranger]]);
     stranger.leavesAt = world.now;
     world.cluster.kill(stranger.system);
   }
@@ -70,17 +119,16 @@ export class SteadyFaults {
     const world = this.#world;
     this.#store.cutOff([victim.host]);
     await world.cluster.clock.advance(30_000);
-    const written = await this.#confirmed([victim], (node, key) => this.#registers.write(node, key));
-    const refused = REGISTERS.filter((key) => !written.has(key));
-    if (refused.length > 0) world.violate(STORE_RULES.moves, `${refused} cannot write after 30 s`);
+    const written = await this.#confirmed([victim], ADD);
+    const refused = KEYS.filter((key) => !written.has(key));
+    if (refused.length > 0) world.violate(GUARANTEES.moves, `${refused} cannot write after 30 s`);
   }
 
   /** The node knows that it has lost the store. When it wakes, no member can tell it that its keys have moved. */
   async #pauseIsolated(victim: MisbehavingNode): Promise<void> {
     const world = this.#world;
     const { clock, network } = world.cluster;
-    const read = (node: MisbehavingNode, key: string) => this.#registers.read(node, key);
-    this.#registers.isReadOnly = true;
+    this.#program.scene.load = "reads";
     await clock.advance(8_000);
     this.#store.cutOff([victim.host]);
     // At once, because a node that has heard of a working member gives its keys away when it wakes.
@@ -88,52 +136,55 @@ export class SteadyFaults {
     network.partition([victim.host], others);
     await clock.advance(3_000);
     void world.pause(victim, 20_000);
-    this.#registers.isReadOnly = false;
+    this.#program.scene.load = "quick work";
     await clock.advance(19_000);
     // A write would fail, and end the instance before a read could be stale.
-    this.#registers.isReadOnly = true;
+    this.#program.scene.load = "reads";
     await clock.advance(1_050);
-    await this.#confirmed([victim], read);
-    this.#registers.isReadOnly = false;
+    await this.#confirmed([victim], READ);
+    this.#program.scene.load = "quick work";
   }
 
   async #outage(): Promise<void> {
     const world = this.#world;
-    const read = (node: MisbehavingNode, key: string) => this.#registers.read(node, key);
-    this.#registers.isReadOnly = true;
+    this.#program.scene.load = "reads";
     // The alarms fire, whose commits would fail.
     await world.cluster.clock.advance(8_000);
-    const before = await this.#confirmed(world.active.slice(0, 1), read);
+    const before = await this.#confirmed(world.active.slice(0, 1), READ);
     this.#store[pick(world.random, ["fail", "stall"] as const)]();
     await world.cluster.clock.advance(20_000);
-    const during = await this.#confirmed(world.active.slice(0, 1), read);
-    const refused = [...before].filter((key) => !during.has(key));
-    if (refused.length > 0) world.violate(STORE_RULES.readsGoOn, `${refused} cannot be read`);
-    this.#registers.isReadOnly = false;
+    const during = await this.#confirmed(world.active.slice(0, 1), READ);
+    // The upkeep of sends and receipts can write to a busy key at any time.
+    const refused = QUIET_KEYS.filter((key) => before.has(key) && !during.has(key));
+    if (refused.length > 0) world.violate(GUARANTEES.readsGoOn, `${refused} cannot be read`);
+    this.#program.scene.load = "quick work";
   }
 
-  async #requireOneSide(sides: readonly (readonly MisbehavingNode[])[]): Promise<void> {
-    const write = (node: MisbehavingNode, key: string) => this.#registers.write(node, key);
-    const [one, other] = await this.#confirmedOn(sides, write);
-    for (const key of REGISTERS) {
+  async #requireOneWriter(sides: readonly Side[]): Promise<void> {
+    const [one, other] = await this.#confirmedOn(sides, ADD);
+    for (const key of KEYS) {
       const count = Number(one?.has(key)) + Number(other?.has(key));
-      if (count !== 1) this.#world.violate(STORE_RULES.oneSide, `${count} sides write ${key}`);
+      if (count !== 1) this.#world.violate(GUARANTEES.oneWriter, `${count} sides write ${key}`);
     }
   }
 
-  async #confirmed(nodes: readonly MisbehavingNode[], call: Call): Promise<ReadonlySet<string>> {
-    return (await this.#confirmedOn([nodes], call))[0] as ReadonlySet<string>;
+  async #confirmed(nodes: readonly MisbehavingNode[], request: Request): Promise<ReadonlySet<string>> {
+    return (await this.#confirmedOn([nodes], request))[0] as ReadonlySet<string>;
   }
 
   /** Calls each key from each side once a second, for a while. @returns the keys for which each side had success */
-  async #confirmedOn(sides: readonly (readonly MisbehavingNode[])[], call: Call): Promise<ReadonlySet<string>[]> {
+  async #confirmedOn(sides: readonly Side[], request: Request): Promise<ReadonlySet<string>[]> {
     const world = this.#world;
     const confirmed = sides.map(() => new Set<string>());
     for (let round = 0; round < 10; round++) {
       for (const [at, side] of sides.entries()) {
         const node = side.find((each) => world.active.includes(each));
         if (node === undefined || round >= 8) continue;
-        for (const key of REGISTERS) void call(node, key).then((isConfirmed) => isConfirmed && confirmed[at]?.add(key));
+        for (const key of KEYS)
+          void this.#program
+            .callerOf(node)
+            .call(key, request)
+            .then((isConfirmed) => isConfirmed && confirmed[at]?.add(key));
       }
       await world.cluster.clock.advance(1_000);
     }

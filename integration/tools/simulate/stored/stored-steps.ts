@@ -1,11 +1,11 @@
-import { type SimulatedStore, seededRandom } from "@rollcall/testkit";
+import type { SimulatedStore } from "@rollcall/testkit";
 import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
-import { between, type Plan, pick, type Strategy } from "../misbehaving/plan.ts";
-import { RULES } from "../misbehaving/rules.ts";
-import { ISOLATED_PAUSE, STEADY_FAULTS, type SteadyFault } from "./steady-faults.ts";
+import { between, type Plan, pick } from "../misbehaving/plan.ts";
+import { RULES, type Rule } from "../misbehaving/rules.ts";
 import type { StoreConnections } from "./store-connections.ts";
 
-const EVENTS = [
+/** The scenarios with transfers have only the basic events and faults. */
+export const BASIC_EVENTS = [
   "join",
   "leave",
   "kill",
@@ -18,42 +18,23 @@ const EVENTS = [
   "cut",
   "calm",
 ] as const;
-const STORE_FAULTS = ["works", "works", "stalls", "fails", "loses responses", "is cut off"] as const;
-const STEPS = 5;
+export const BASIC_STORE_FAULTS = ["works", "works", "stalls", "fails", "loses responses", "is cut off"] as const;
+export const EVENTS = [...BASIC_EVENTS, "throttle", "throttled partition", "failing readiness check"] as const;
+export const STORE_FAULTS = [...BASIC_STORE_FAULTS, "works", "is read-only"] as const;
 const RECOVERY_MS = 180_000;
 
+export type StoreFault = (typeof STORE_FAULTS)[number];
 /** Something that happens to the nodes, and what the store does meanwhile. */
-type Step = readonly [event: (typeof EVENTS)[number], store: (typeof STORE_FAULTS)[number]];
+export type Step = readonly [event: (typeof EVENTS)[number], store: StoreFault];
 
-export interface StoredPlan extends Plan {
+export interface StepsPlan extends Plan {
   readonly events: readonly Step[];
-  /** Comes before them. */
-  readonly steady: SteadyFault;
   readonly hasPeek: boolean;
 }
 
-const describe = ([event, store]: Step) => (store === "works" ? event : `${event} while the store ${store}`);
+export const describeStep = ([event, store]: Step) => (store === "works" ? event : `${event} while the store ${store}`);
 
-/** In most scenarios, both sides of a partition go on. @param focus the description of a step to repeat, or a rare fault */
-export function makeStoredPlan(seed: number, focus?: string): StoredPlan {
-  const random = seededRandom(`${seed} stored plan`);
-  const strategy = pick<Strategy>(random, [...Array(4).fill("timeoutDowning"), "keepMajority", "leaseMajority"]);
-  const size = pick(random, [3, 4, 4, 5]);
-  const all = EVENTS.flatMap((event) => STORE_FAULTS.map((store): Step => [event, store]));
-  const only = all.find((step) => describe(step) === focus);
-  if (focus !== undefined && focus !== ISOLATED_PAUSE && only === undefined)
-    throw new Error(`There is no step "${focus}".`);
-  const events = Array.from(
-    { length: focus === ISOLATED_PAUSE ? 0 : STEPS },
-    (): Step => only ?? [pick(random, EVENTS), pick(random, STORE_FAULTS)],
-  );
-  const told = events.map(describe);
-  const steady = focus === ISOLATED_PAUSE ? focus : pick(random, STEADY_FAULTS);
-  const hasPeek = random() < 0.75;
-  const about = `${size} nodes, ${strategy}${hasPeek ? "" : ", no peek"}; ${[steady, ...told].join(", ")}`;
-  const plan = { seed, about, size, strategy, isPlanned: false, habits: new Set<never>(), steps: [], drift: 0.01 };
-  return { ...plan, events, steady, hasPeek };
-}
+const splits = (event: Step[0]) => event === "partition" || event === "throttled partition" || event === "cut";
 
 /** Carries out the steps of a scenario. The next one may begin before the cluster has recovered. */
 export class StoredSteps {
@@ -83,26 +64,34 @@ export class StoredSteps {
       await world.start();
     }
     if (victim !== undefined && cluster.isRunning(victim.system)) this.#strike(event, victim);
-    await this.#pass(2_000, event === "partition" || event === "cut" ? 30_000 : 8_000);
+    await this.#pass(2_000, splits(event) ? 30_000 : 8_000);
+    // These faults matter once they have outlasted a call or a probe.
+    if (fault === "is read-only" || event === "failing readiness check") await this.#pass(4_000, 10_000);
     timer.cancel();
+    world.unready.clear();
     world.blockNext.clear();
     this.#connections.onRenewal.clear();
     world.tell("the store works");
     this.#store.recover();
+    this.#connections.readOnlySince = undefined;
+    cluster.leases.recover();
+    cluster.leases.cutOff([]);
     if (event === "partition") await this.#pass(0, 15_000);
+    world.tell("the network works");
     cluster.network.heal();
+    world.throttled.clear();
     await this.#pass(500, 5_000);
   }
 
   /** Waits until all nodes have been up in all views for three seconds. @returns whether that happened in time */
-  async recover(): Promise<boolean> {
+  async recover(rule: Rule = RULES.recovers): Promise<boolean> {
     const world = this.#world;
     const since = world.now;
     const isComplete = ({ system: { cluster } }: MisbehavingNode) =>
       cluster.membership.withStatus("up").length === this.#size;
     for (let agreedMs = 0; agreedMs < 3_000; ) {
       if (world.now - since > RECOVERY_MS) {
-        world.violate(RULES.recovers, `${world.active.filter(isComplete).length} of ${this.#size} nodes see all`);
+        world.violate(rule, `${world.active.filter(isComplete).length} of ${this.#size} nodes see all`);
         return false;
       }
       await this.#pass(500, 500);
@@ -116,10 +105,15 @@ export class StoredSteps {
     if (event === "kill") world.kill(victim);
     if (event === "kill all") for (const node of world.running) if (node.leavesAt === undefined) world.kill(node);
     if (event === "pause") void world.pause(victim, between(world.random, 1_000, pick(world.random, [3_000, 20_000])));
+    if (event === "throttle") world.throttle(world.running.filter((node) => node === victim || world.random() < 0.3));
+    if (event === "failing readiness check") world.unready.add(victim);
     if (event === "pause in a method") world.blockNext.add(victim);
     if (event === "pause in a renewal") {
       // The response then waits in the socket, and is read before the timeout.
-      this.#connections.onRenewal.set(victim, () => void world.pause(victim, between(world.random, 5_000, 20_000)));
+      this.#connections.onRenewal.set(
+        world.cluster.clockOf(victim.system),
+        () => void world.pause(victim, between(world.random, 5_000, 20_000)),
+      );
     }
     if (event === "leave") {
       world.tell(`${victim.host} begins to leave`);
@@ -127,22 +121,29 @@ export class StoredSteps {
       this.#size--;
       void victim.system.shutdown();
     }
-    if (event === "partition" || event === "cut") {
-      const hosts = [victim, ...world.running.filter((node) => node !== victim)].map(({ host }) => host);
+    if (splits(event)) {
+      const nodes = [victim, ...world.running.filter((node) => node !== victim)];
+      const hosts = nodes.map(({ host }) => host);
       const count = Math.floor(hosts.length / 2);
       world.tell(`${hosts.slice(0, count).join(", ")} cannot reach the others`);
+      if (event === "throttled partition") world.throttle(nodes.slice(0, count));
       const { network } = world.cluster;
       network.cut(hosts.slice(0, count), hosts.slice(count), event === "cut" ? "one-way" : "both");
     }
   }
 
-  #breakStore(fault: Step[1]): void {
-    const { random, running } = this.#world;
-    this.#world.tell(`the store ${fault}`);
-    if (fault === "stalls") this.#store.stall();
-    if (fault === "fails") this.#store.fail();
+  #breakStore(fault: StoreFault): void {
+    const { cluster, now, plan, random, running } = this.#world;
+    const hosts = fault === "is cut off" ? running.filter(() => random() < 0.5).map(({ host }) => host) : [];
+    this.#world.tell(`the store ${fault} ${hosts.join(", ")}`);
     if (fault === "loses responses") this.#store.loseResponses(pick(random, [0.1, 0.5]));
-    if (fault === "is cut off") this.#store.cutOff(running.filter(() => random() < 0.5).map(({ host }) => host));
+    if (fault === "is read-only") this.#connections.readOnlySince = now;
+    // A backend keeps its leases in the same database.
+    for (const part of plan.strategy === "backend" ? [this.#store, cluster.leases] : [this.#store]) {
+      if (fault === "stalls") part.stall();
+      if (fault === "fails") part.fail();
+      if (fault === "is cut off") part.cutOff(hosts);
+    }
   }
 
   #pass(leastMs: number, mostMs: number): Promise<void> {

@@ -9,7 +9,8 @@ import {
   type MisbehavingWorld,
 } from "../misbehaving/misbehaving-world.ts";
 import { between, pick } from "../misbehaving/plan.ts";
-import { STORE_RULES, TRANSFER_RULES } from "../misbehaving/rules.ts";
+import { TRANSFER_RULES } from "../misbehaving/rules.ts";
+import { GUARANTEES } from "../stored/rules.ts";
 import type { StoredWallets } from "./stored-wallets.ts";
 import { ReentrantWallet, typeOf, WALLETS, Wallet } from "./wallet.ts";
 
@@ -132,7 +133,7 @@ export class WalletsProgram implements MisbehavingProgram {
 
   #requireStored(call: number, key: string): void {
     if (this.#stored.of(key).books.calls.includes(call)) return;
-    this.#world.violate(STORE_RULES.kept, `the store does not have the call ${call} to ${key}`);
+    this.#world.violate(GUARANTEES.kept, `the store does not have the call ${call} to ${key}`);
   }
 
   #ref(node: MisbehavingNode, key: string): ActorRef<Wallet> {
