@@ -104,7 +104,7 @@ export class NodeSchedule {
     const { node, singletons } = this.#services;
     const work = node.guard?.().work;
     if (work === "stopping" || work === "stopped") return "its node is suspended or down";
-    return hostedSingleton(singletons, this.singleton)?.isCordoned ? "its node cannot use the store" : undefined;
+    return hostedSingleton(singletons, this.singleton)?.fault;
   }
 
   /** Leaves out the times that the other side of a partition may have run. */

@@ -23,7 +23,7 @@ export function unreadyFindings(clusterReport: ClusterReport): Finding[] {
       severity: "warning",
       what: `These readiness checks fail on ${nodes}: ${checks}.`,
       todo: "Read the errors at /ready or in the log there. Correct the cause, or restart the process.",
-      more: "If the checks pass on other hosts, those hosts get the stored keys.",
+      more: "A node keeps its keys and jobs while its checks fail.",
     },
   ];
 }

@@ -11,14 +11,16 @@ const WARN_AFTER_MS = 30_000;
 
 /**
  * Passes the results of the checks on to the hosts of this node. It also runs the checks, because a probe may be rare or
- * missing: until they first pass, and while they fail again on any member.
+ * missing: until they pass, and again after each failure.
  */
 export class CheckRunner {
   readonly #services: ActorServices;
   readonly #readinessGate: ReadinessChecks;
+  readonly #check: () => Promise<unknown>;
   readonly #over = new AbortController();
   #warnAt: number | undefined;
   #hasPassed = false;
+  #isPassing = false;
   #isRepeating = false;
 
   /** @param check runs the checks, and passes the results to {@link checked}. Never rejects */
@@ -26,42 +28,43 @@ export class CheckRunner {
     this.#services = actorsOf(system);
     this.#readinessGate = ReadinessGate.of(this.#services).begin();
     this.#services.onStop(() => this.#over.abort());
-    const repeat = () => void detached(() => this.#repeat(check));
-    ReadinessGate.of(this.#services).onRelapse(repeat);
-    repeat();
+    this.#check = check;
+    void detached(() => this.#repeat());
   }
 
   checked(checks: Readonly<Record<string, CheckReport>>): void {
     if (this.#over.signal.aborted) return;
     const { clock, logger } = this.#services.node;
     const failed = Object.entries(checks).filter(([, { ready }]) => !ready);
-    if (failed.length === 0) {
+    this.#isPassing = failed.length === 0;
+    if (this.#isPassing) {
       this.#hasPassed = true;
       this.#readinessGate.passed();
-      if (this.#warnAt !== undefined) logger.info({}, "the readiness checks have passed, so this node takes its share");
+      if (this.#warnAt !== undefined) logger.info({}, "the readiness checks have passed");
       this.#warnAt = undefined;
       return;
     }
     this.#readinessGate.failed(failed.map(([name]) => name));
+    void detached(() => this.#repeat());
     this.#warnAt ??= clock.now() + (this.#hasPassed ? 0 : WARN_AFTER_MS);
     if (clock.now() < this.#warnAt) return;
     this.#warnAt = Infinity;
     logger.warn(
       { failed: Object.fromEntries(failed.map(([name, { message }]) => [name, message])) },
       this.#hasPassed
-        ? "the readiness checks of this node fail. If they pass on the other hosts, those get its stored keys"
+        ? "the readiness checks of this node fail. It keeps its keys, so correct the cause, or restart it"
         : "the readiness checks of this node have never passed, so it leaves the work to other hosts. Correct the cause, or roll back",
     );
   }
 
-  async #repeat(check: () => Promise<unknown>): Promise<void> {
+  async #repeat(): Promise<void> {
     const { signal } = this.#over;
     if (this.#isRepeating) return;
     this.#isRepeating = true;
     await (this.#hasPassed || this.#services.caughtUp());
-    const isDue = () => !signal.aborted && (!this.#hasPassed || ReadinessGate.of(this.#services).hasAnyRelapsed);
+    const isDue = () => !signal.aborted && !this.#isPassing;
     for (let pauseMs = PAUSE_MS.first; isDue(); pauseMs = Math.min(2 * pauseMs, PAUSE_MS.longest)) {
-      await check();
+      await this.#check();
       if (isDue()) await sleep(this.#services.node.clock, this.#hasPassed ? PAUSE_MS.longest : pauseMs, signal);
     }
     this.#isRepeating = false;

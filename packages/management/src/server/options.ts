@@ -55,10 +55,7 @@ export interface ManagementOptions {
    * - An old host that is busy or lacks the store gives the node no keys. The exception is a node that has joined after
    *   the old hosts lost the store, as after a change of the password.
    *
-   * If a probe finds a failing check later, all nodes run their checks once a second. If the checks fail for 3 s and
-   * pass on other hosts, those hosts get the node's stored actors and jobs. Pools stay. After `callTimeoutMs`, the move
-   * gives up work for which no caller waits. The keys return when the checks have passed for 5 s, or for a minute after
-   * a relapse.
+   * A check that fails after it has passed fails `/ready`, and is reported. It moves no actor and no job.
    */
   readonly ready?: Readonly<Record<string, ReadyCheck>> | undefined;
   /** The methods that `rollcall call` may call, by type of entities, such as `{ wallet: ["add"] }`. Default: none. */

@@ -74,7 +74,6 @@ export class EntityHost {
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
       drain: (hasSuccessor) => host.drain(hasSuccessor),
-      isUnready: () => host.isUnready,
       hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
       isResting: (nodeId) => nodes.cordoned.has(nodeId),
       hasVacated: (nodeId, shards) => nodes.cordoned.has(nodeId) && nodes.vacated.has(nodeId, shards),
@@ -93,7 +92,6 @@ export class EntityHost {
     const claim = () => this.group.updateAll((machine, now) => machine.proceed(now));
     const host = new Host(services, {
       hostsKey: hostsKey(type),
-      isStored: this.group.type.storage?.store !== undefined,
       offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered, claim),
     });
     this.withdraw = () => {

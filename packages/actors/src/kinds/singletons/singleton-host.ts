@@ -82,7 +82,6 @@ export class SingletonHost {
       choose: () => this.chosen?.id,
       choices: () => this.chosen?.id,
       drain: (hasSuccessor) => this.state.drain(hasSuccessor),
-      isUnready: () => this.state.isUnready,
       hasSuccessor: () => this.#hasSuccessor,
       single: {
         name: instanceName(name),
@@ -94,7 +93,6 @@ export class SingletonHost {
     });
     this.state = new Host(context.runtime, {
       hostsKey: hostsKey(name),
-      isStored: this.group.type.storage?.store !== undefined || context.mayReturn !== undefined,
       offer: (onOffered) => this.#announce(shape.key, onOffered),
       mayReturn: context.mayReturn,
       accepts: (nodeIds) => this.#accepts(nodeIds),
@@ -132,6 +130,13 @@ export class SingletonHost {
   /** Whether this node leaves the instance to other hosts because it cannot use its store. */
   get isCordoned(): boolean {
     return this.state.isCordoned;
+  }
+
+  /** The fault for which this node leaves the instance to other hosts, as part of a sentence. */
+  get fault(): string | undefined {
+    if (this.isCordoned) return "its node cannot use the store";
+    if (this.state.fault === "version") return "a run has failed in this version of the program";
+    return this.state.isUnproven ? "its node has never been ready" : undefined;
   }
 
   get shard(): Shard {

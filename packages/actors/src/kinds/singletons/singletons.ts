@@ -335,6 +335,6 @@ async function waitAtMost(clock: Clock, ms: number, work: Promise<unknown> | und
 export function hostedSingleton(
   singletons: NodeSingletons,
   name: string,
-): Pick<SingletonHost, "canWait" | "failedAtWork" | "isCordoned" | "waitForRuns"> | undefined {
+): Pick<SingletonHost, "canWait" | "failedAtWork" | "fault" | "waitForRuns"> | undefined {
   return singletons.hostOf(name);
 }

@@ -22,8 +22,6 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly isResting?: (nodeId: string) => boolean;
   /** @internal Whether a resting host has said that these shards need no grant from it. */
   readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
-  /** @internal Whether the shards leave this node because its readiness checks fail. */
-  readonly isUnready?: () => boolean;
   /** @internal See `Host.drain`. */
   readonly drain?: (hasSuccessor: boolean) => void;
   /** Set if the only shard has one actor, which starts without a call. */

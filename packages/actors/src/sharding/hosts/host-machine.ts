@@ -2,8 +2,6 @@ import type { Illness, Vitals } from "../../storage/index.js";
 
 /** How long a node may lack a store that other hosts reach before it rests, in milliseconds. */
 const LACK_MS = 10_000;
-/** The same for checks that fail on this node alone. The other hosts have run their own checks by then. */
-const UNREADY_MS = 3_000;
 /** Times without the store add up unless they are this far apart, in milliseconds. */
 const FORGET_MS = 30_000;
 /** How long a node has to be well before its rest ends, in milliseconds. */
@@ -18,7 +16,7 @@ const FOLLOWS_MS = 20_000;
 
 /** A singleton could not start on this host, or a job has failed on a host of this version. */
 export type ProgramFault = "start" | "version";
-export type RestReason = Illness | "checks" | ProgramFault;
+export type RestReason = Illness | ProgramFault;
 
 /**
  * | state    | gets keys                               | its seat     |
@@ -45,10 +43,6 @@ export class HostMachine {
   #illness: Illness | undefined;
   /** Whether new processes reach the store and this one does not, as after a change of the password. */
   #isReplaced = false;
-  #isUnready = false;
-  /** Since when the checks have failed on this node alone, and when they have last failed. */
-  #failsSince = Infinity;
-  #failedAt = -Infinity;
   #lack = { sumMs: 0, at: -Infinity };
   #starvedAt = -Infinity;
   #keepsUntil = -Infinity;
@@ -60,7 +54,7 @@ export class HostMachine {
   get state(): HostState {
     if (this.isLeaving || this.#drain === "withdrawn") return { kind: "leaving" };
     if (this.hasMismatch || this.#isReplaced) return { kind: "unfit" };
-    const reason = this.#illness ?? (this.#isUnready ? "checks" : this.fault);
+    const reason = this.#illness ?? this.fault;
     if (reason !== undefined) return { kind: "resting", reason };
     return { kind: this.checks === "passed" ? "ready" : "unproven" };
   }
@@ -92,24 +86,6 @@ export class HostMachine {
     }
     this.#isReplaced = this.#illness !== undefined && (this.#isReplaced || vitals.relief === "replacement");
     return this.#illness;
-  }
-
-  /** Whether the node rests because its checks fail. */
-  get isUnready(): boolean {
-    return this.#isUnready;
-  }
-
-  /** Like {@link examine}, for checks that have passed before. @param hasRelief whether they pass on another host */
-  recheck(isFailing: boolean, hasRelief: boolean, now: number): void {
-    if (isFailing) this.#failedAt = now;
-    this.#failsSince = isFailing && hasRelief ? Math.min(this.#failsSince, now) : Infinity;
-    if (!this.#isUnready) {
-      this.#isUnready = now >= this.#failsSince + UNREADY_MS;
-      if (this.#isUnready) this.#isRelapse = now < this.#recoveredAt + RELAPSE_MS;
-    } else if (!hasRelief || now >= this.#failedAt + (this.#isRelapse ? WELL_MS.again : WELL_MS.first)) {
-      this.#isUnready = false;
-      this.#recoveredAt = now;
-    }
   }
 
   /**

@@ -6,10 +6,6 @@ import type { ActorServices } from "../../kernel/index.js";
 
 /** A node advertises this key while it is unproven. */
 export const UNPROVEN_KEY = "$probation";
-/** A node advertises this key while checks fail that have passed before. */
-export const UNREADY_KEY = "$unready";
-/** A node advertises this key if its own checks have passed while those of another node fail. */
-export const PASSING_KEY = "$passing";
 /** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
 export const DRAINING_KEY = "$draining";
 
@@ -30,15 +26,4 @@ export function provenHosts(services: ActorServices, hostsKey: string): string[]
   const unproven = services.advertised(UNPROVEN_KEY);
   const hosts = [...services.advertised(hostsKey).keys(), ...restingHosts(services, hostsKey).keys()];
   return hosts.filter((id) => !unproven.has(id) && services.node.member(id)?.status === "up");
-}
-
-/**
- * Ids of the hosts that could relieve a host whose checks fail.
- *
- * @param needsProof leaves out the hosts that have not run their checks since. A shared service may fail for them, too
- */
-export function passingHosts(services: ActorServices, hostsKey: string, needsProof: boolean): string[] {
-  const has = (key: string, id: string) => services.advertised(key).has(id);
-  const passes = (id: string) => !has(UNREADY_KEY, id) && (!needsProof || has(PASSING_KEY, id));
-  return provenHosts(services, hostsKey).filter((id) => has(hostsKey, id) && passes(id));
 }

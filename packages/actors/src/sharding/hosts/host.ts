@@ -2,16 +2,14 @@ import { DeadlineTimer } from "@rollcall/core";
 import type { ActorServices } from "../../kernel/index.js";
 import type { Illness, StorageHost, Vitals } from "../../storage/index.js";
 import { HostMachine, type ProgramFault, type RestReason } from "./host-machine.js";
-import { passingHosts, provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
+import { provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
-/** How often a host looks at the other hosts while its checks fail, or while it waits to return. In milliseconds. */
+/** How often a host looks at the other hosts while it waits to return. In milliseconds. */
 const POLL_MS = 500;
 
 export interface HostOptions {
   /** The key under which the hosts of the type are advertised. */
   readonly hostsKey: string;
-  /** Only stored types leave a node whose checks fail again. Other actors could lose their fields in a move. */
-  readonly isStored: boolean;
   /** Advertises the offer, and then calls `onOffered`. Returns a function that withdraws the offer. */
   readonly offer: (onOffered: () => void) => () => void;
   /** Whether the type could run on one of these hosts. Default: on any host. */
@@ -47,8 +45,8 @@ export class Host implements StorageHost {
     return this.#machine.isCordoned;
   }
 
-  get isUnready(): boolean {
-    return this.#machine.isUnready;
+  get isUnproven(): boolean {
+    return this.#machine.state.kind === "unproven";
   }
 
   get isLeaving(): boolean {
@@ -117,7 +115,6 @@ export class Host implements StorageHost {
   #publish(): void {
     const now = this.#services.node.clock.now();
     this.#machine.checks = this.#services.shared.readinessGate.result;
-    this.#recheck(now);
     const offersFrom = this.#offersFrom(now);
     if (offersFrom <= now) {
       this.#endOffer ??= this.#options.offer(() => this.#advertiseRest(undefined));
@@ -136,18 +133,6 @@ export class Host implements StorageHost {
     this.#timer.ringBy(at);
   }
 
-  #recheck(now: number): void {
-    const { hasRelapsed } = this.#services.shared.readinessGate;
-    if (!this.#options.isStored) return;
-    const isTroubled = hasRelapsed || this.isUnready;
-    this.#machine.recheck(
-      hasRelapsed,
-      isTroubled && this.#accepts(passingHosts(this.#services, this.#options.hostsKey, !this.isUnready)),
-      now,
-    );
-    if (isTroubled) this.#wakeBy(now + POLL_MS);
-  }
-
   #offersFrom(now: number): number {
     const { member, self } = this.#services.node;
     const mayOwn = this.#endOffer !== undefined && member(self.id)?.status === "up";
@@ -157,8 +142,9 @@ export class Host implements StorageHost {
   }
 
   #hasOtherOffer(): boolean {
-    const hosts = passingHosts(this.#services, this.#options.hostsKey, false);
-    return this.#accepts(hosts.filter((id) => id !== this.#services.node.self.id));
+    const offers = this.#services.advertised(this.#options.hostsKey);
+    const hosts = provenHosts(this.#services, this.#options.hostsKey);
+    return this.#accepts(hosts.filter((id) => offers.has(id) && id !== this.#services.node.self.id));
   }
 
   #hasProvenHost(): boolean | undefined {

@@ -1,7 +1,7 @@
 import { detached } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
-import { DRAINING_KEY, PASSING_KEY, restingKey, UNPROVEN_KEY, UNREADY_KEY } from "./host-tags.js";
+import { DRAINING_KEY, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
 /** Takes the results of one set of checks. */
 export interface ReadinessChecks {
@@ -23,10 +23,8 @@ export class ReadinessGate {
   readonly #services: ActorServices;
   /** The sets of checks that have not passed, with the names of the checks that failed last. */
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
-  /** The same for the sets that fail after they have passed. */
+  /** The same for the sets that fail after they have passed. They are only reported. */
   readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
-  #endPassing: (() => void) | undefined;
-  #endUnready: (() => void) | undefined;
   /** The listeners, with the key under which the hosts of their type are advertised. */
   readonly #listeners = new Map<() => void, string>();
   readonly #watchedKeys = new Set<string>();
@@ -44,20 +42,6 @@ export class ReadinessGate {
 
   get isUnproven(): boolean {
     return this.#open.size > 0;
-  }
-
-  get hasRelapsed(): boolean {
-    return this.#relapsed.size > 0;
-  }
-
-  /** Calls `listener` when the checks of a member have begun or ceased to fail. */
-  onRelapse(listener: () => void): void {
-    this.#services.onAdvertised(UNREADY_KEY, listener);
-  }
-
-  /** Whether checks fail on any member on which they have passed before. */
-  get hasAnyRelapsed(): boolean {
-    return this.#services.advertised(UNREADY_KEY).size > 0;
   }
 
   get result(): "pending" | "failed" | "passed" {
@@ -78,9 +62,7 @@ export class ReadinessGate {
         this.#review();
       },
       passed: () => {
-        if (this.#relapsed.delete(checks)) this.#review();
-        if (this.hasAnyRelapsed && !this.hasRelapsed)
-          this.#endPassing ??= detached(() => this.#services.advertise(PASSING_KEY, "yes"));
+        this.#relapsed.delete(checks);
         if (!this.#open.delete(checks) || this.isUnproven) return;
         for (const end of this.#endings) end();
         this.#review();
@@ -115,13 +97,8 @@ export class ReadinessGate {
     for (const hostsKey of this.#listeners.values()) this.#watch(hostsKey);
     services.explainWith("probation", () => (this.isUnproven ? { failedChecks: this.failedChecks } : undefined));
     services.explainWith("unready", () =>
-      this.hasRelapsed ? { failedChecks: [...this.#relapsed.values()].flat() } : undefined,
+      this.#relapsed.size > 0 ? { failedChecks: [...this.#relapsed.values()].flat() } : undefined,
     );
-    this.onRelapse(() => {
-      if (this.hasAnyRelapsed && !this.hasRelapsed) return;
-      if (this.#endPassing !== undefined) queueMicrotask(this.#endPassing);
-      this.#endPassing = undefined;
-    });
     void services.caughtUp().then(() => {
       this.knowsHosts = true;
       this.#review();
@@ -144,11 +121,6 @@ export class ReadinessGate {
 
   #review(): void {
     this.#isReviewDue = false;
-    if (this.hasRelapsed) this.#endUnready ??= detached(() => this.#services.advertise(UNREADY_KEY, "yes"));
-    else {
-      this.#endUnready?.();
-      this.#endUnready = undefined;
-    }
     for (const listener of this.#listeners.keys()) detached(listener);
   }
 }

@@ -195,9 +195,7 @@ export class ShardMove {
     const inCalls = [...(this.#awaited ?? [])].filter(
       (activation) => (activation.cell.isStopping || this.#reentrant?.has(activation)) && activation.isInCall,
     );
-    // On a node whose checks fail, a slow call probably hangs, and would work on the next owner.
-    const unreadyMs = host.type.isUnready?.() ? host.services.node.settings.callTimeoutMs : Infinity;
-    if (this.#slowForMs() >= Math.min(host.hookTimeoutMs, unreadyMs)) {
+    if (this.#slowForMs() >= host.hookTimeoutMs) {
       // Give up the slow calls. A move that is only for balance spares a call for as long as its caller waits.
       for (const slow of inCalls) if (host.isLeaving || this.isFinal || !slow.cell.isAwaited) slow.abandon();
     }
@@ -256,7 +254,7 @@ export class ShardMove {
   /** Whether the move is planned, and calls can still be handled here. */
   get #canServe(): boolean {
     const { isCordoned, type } = this.#shard.host;
-    return !this.isFinal && !isCordoned && !type.isUnready?.() && type.mayKeep?.() !== false;
+    return !this.isFinal && !isCordoned && type.mayKeep?.() !== false;
   }
 
   /** A node that leaves has waited before: see `TaskDrain`. */

@@ -250,6 +250,7 @@ export class HostDirectory {
   #review(): void {
     const resting = restingHosts(this.#services, hostsKey(this.#type));
     this.resting = new Set(resting.keys());
+    // Only an older release rests for its checks, and serves calls meanwhile.
     this.cordoned = new Set([...resting.keys()].filter((nodeId) => resting.get(nodeId) !== "checks"));
     this.#reviewKeepers();
     const { members } = this.#services.node;
