@@ -68,8 +68,12 @@ export interface CellStorage {
   holdsCalls(): boolean;
   /** A call starts. @returns the scope of its method, which ends it when its writes are durable; null if it was refused */
   begin(end: CallEnd): (CallEnd & OutputScope) | null;
-  /** @internal Whether the confirmed state is the current one. If not, it fails the query, or releases or stops the cell later. */
+  /** @internal Whether the state is the current one. If not, it fails the query, or releases or stops the cell later. */
   permitsQuery?(query: Pick<CallEnd, "fail">): boolean;
+  /** @internal Whether a query can see writes that are not confirmed. */
+  readonly isCommitting?: boolean;
+  /** @internal Holds an output until those writes are confirmed. */
+  afterCommit?(output: { release(): void; refuse(): void }): void;
   /** Holds a value of a stream until the writes before it are durable. */
   pass<Value>(value: Value): Value | Promise<Value>;
 }

@@ -1,4 +1,4 @@
-import type { CallEnd, Delivery } from "../calls/delivery.js";
+import type { CallEnd, CellStorage, Delivery } from "../calls/delivery.js";
 import { Refusal } from "../errors/actor-error.js";
 import { CallerContext } from "../interception/call-context.js";
 import { inScope, type Once, type OutputScope, outputScope } from "../interception/output-scope.js";
@@ -6,7 +6,7 @@ import { snapshot } from "../values/snapshot.js";
 
 /** The queries of one actor, as one of them sees them. */
 export interface QueryHost {
-  readonly cell: object;
+  readonly cell: { readonly storage: CellStorage | undefined };
   /** Whether the guard and the permit let a query go on. Can fail the query instead. */
   permits(query: QueryRun): boolean;
   forget(query: QueryRun): void;
@@ -23,7 +23,10 @@ export function runningQuery(cell: object): QueryRun | undefined {
   return scope instanceof QueryRun && scope.host.cell === cell ? scope : undefined;
 }
 
-/** One query on one instance. Its response and its messages wait for the guard and the permit, and for no commit. */
+/**
+ * One query on one instance. Its response and its messages wait for the commit of what it can have read, and then for
+ * the guard and the permit. If that commit fails, the instance stops, and the next instance runs the query again.
+ */
 export class QueryRun implements OutputScope {
   readonly host: QueryHost;
   readonly call: Delivery;
@@ -94,15 +97,25 @@ export class QueryRun implements OutputScope {
 
   #respond(respond: () => void): void {
     this.#hold({ release: () => this.close() && respond() });
-    this.release();
   }
 
   #hold(output: HeldOutput): void {
-    if (this.phase === "over") output.refuse?.();
+    const { storage } = this.host.cell;
+    if (!storage?.isCommitting) this.#pass(output);
+    else storage.afterCommit?.({ release: () => this.#pass(output), refuse: () => output.refuse?.() });
+  }
+
+  #pass(output: HeldOutput): void {
+    if (this.#isPermitted()) output.release();
+    else if (this.phase === "over") output.refuse?.();
     else this.#held.push(output);
   }
 
   #isOpen(): boolean {
+    return !this.host.cell.storage?.isCommitting && this.#isPermitted();
+  }
+
+  #isPermitted(): boolean {
     return this.#held.length === 0 && inScope(undefined, () => this.host.permits(this));
   }
 }

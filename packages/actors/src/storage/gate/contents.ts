@@ -57,6 +57,8 @@ export class Contents {
   declare givenUpTasks: WeakSet<object> | undefined;
   /** @internal Set if further tasks have to wait for the next owner. */
   declare holdsTasks: boolean | undefined;
+  /** @internal What queries read, until the sealed contents change. */
+  declare private view: ContentsView | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
@@ -146,6 +148,7 @@ export class Contents {
    * @param isDue false if the change can wait for another write
    */
   amended(isDue: boolean): void {
+    this.view &&= undefined;
     this.#areValuesChanged = true;
     if (isDue) this.isDeferred = false;
   }
@@ -193,6 +196,7 @@ export class Contents {
   }
 
   seal(): void {
+    this.view &&= undefined;
     this.isDeferred = false;
     this.#areValuesChanged ||= this.#values.before !== undefined || this.sections?.hasDraft === true;
     this.sections?.seal();
@@ -218,8 +222,12 @@ export class Contents {
 
   /** @internal Copies only the maps, because their entries are replaced and never changed. */
   sealedView(): ContentsView {
-    const lists = copyOf(this.sections?.lists.sealed);
-    return { values: copyOf(this.#values.sealed), alarms: copyOf(this.#alarms.sealed), lists };
+    this.view ??= {
+      values: copyOf(this.#values.sealed),
+      alarms: copyOf(this.#alarms.sealed),
+      lists: copyOf(this.sections?.lists.sealed),
+    };
+    return this.view;
   }
 
   /** The sealed contents in the form of a record. */

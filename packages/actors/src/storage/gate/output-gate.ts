@@ -17,15 +17,12 @@ import type { StoreQueue } from "../io/store-queue.js";
 import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
-import type { ConfirmedContents } from "./confirmed-contents.js";
 import type { Contents } from "./contents.js";
 import type { Commits, OpenRecord } from "./open-record.js";
 import type { Sections } from "./sections.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
-  /** Set for the response to a call. */
-  readonly isOver?: boolean;
   release(): void;
   refuse(error: unknown): void;
 }
@@ -131,7 +128,7 @@ export class Turn implements CallEnd, Output, OutputScope {
     this.isOver = true;
     this.gate.undo(this);
     const release = () => this.#end.fail(this.#hasCommitted ? committed(thrown) : thrown);
-    this.gate.hold({ isOver: true, release, refuse: (error) => this.refuse(error) });
+    this.gate.hold({ release, refuse: (error) => this.refuse(error) });
   }
 
   release(): void {
@@ -182,9 +179,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly id: RecordId;
   readonly shard: number;
   readonly contents: Contents;
-  /** @internal What queries read. Only declared, so that actors without queries have no such field. */
-  declare protected queried: ConfirmedContents | undefined;
-  /** @internal Whether a write waits because the store takes none. Only declared, like `queried`. */
+  /** @internal Whether a write waits because the store takes none. Only declared, so that most actors have no such field. */
   declare protected isRefused: boolean | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
@@ -338,17 +333,23 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (this.#commits.problem !== undefined) this.#rememberRecord();
     change(this.contents.useSections());
     this.contents.amended(isDue);
-    if (this.#due === "nothing" && this.#inFlight === undefined) this.queried?.settled();
     if (isDue) this.#commitSoon("write");
   }
 
   /** Resolves when what is sealed now is durable, and the permit is valid. Leaves the draft open. */
   durable(): Promise<void> {
-    return this.#waitAsOutput((output) => {
-      if (this.#due !== "nothing") this.#next.splice(this.#next.length - this.#drafted, 0, output);
-      else if (this.#inFlight === undefined) this.#release([output]);
-      else this.#inFlight.outputs.push(output);
-    });
+    return this.#waitAsOutput((output) => this.#placeAfterSealed(output));
+  }
+
+  /** @internal Whether a sealed write is not confirmed, or its outputs still wait. */
+  get isCommitting(): boolean {
+    return this.#due !== "nothing" || this.#inFlight !== undefined || this.#durable !== undefined;
+  }
+
+  /** @internal Like {@link durable}, while {@link isCommitting}. */
+  afterCommit(output: Output): void {
+    this.#commits.countWaiting(1);
+    this.#placeAfterSealed(output);
   }
 
   /**
@@ -479,7 +480,6 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const outputs = this.#next.splice(0);
     if (due === "nothing") return void this.#release(outputs);
     const { alarms, state } = this.contents.takeChanges();
-    this.queried?.writing();
     const { id, shard } = this;
     const knowsState = state === undefined ? this.contents.rememberValues() : undefined;
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0, guard: this.#guard, state, knowsState };
@@ -503,8 +503,6 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const written = this.#inFlight;
     if (written === undefined) return;
     this.#version = version + 1;
-    this.queried?.written();
-    if (this.#due === "nothing") this.queried?.settled();
     if (written.state !== undefined) this.#isStoredEmpty = written.state === null;
     if (written.hasAlarms) this.alarmsChanged();
     this.#inFlight = undefined;
@@ -535,7 +533,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   notWritten(why: string): void {
-    this.#fail(this.#describeWrites(why));
+    this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
   }
 
   /** @internal */
@@ -547,20 +545,6 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   unchanged(): void {
     if (!this.#mayCommit()) return;
     this.#confirmed ??= { ...this.#recordWith({ state: null, alarms: [] }), isUnread: !this.#isStoredEmpty };
-  }
-
-  /** @internal Fails the responses that wait for a commit. The writes and the other outputs go on waiting. */
-  protected failResponses(why: string): void {
-    for (const outputs of [this.#inFlight?.outputs ?? [], this.#next]) {
-      const responses = outputs.filter(({ isOver }) => isOver);
-      if (responses.length === 0) continue;
-      for (const output of outputs.splice(0)) if (!output.isOver) outputs.push(output);
-      this.#refuse(responses, new Refusal("NOT_CONFIRMED", this.#describeWrites(why), { actor: this.name }));
-    }
-  }
-
-  #describeWrites(why: string): string {
-    return `The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`;
   }
 
   #fail(message: string): void {
@@ -583,6 +567,12 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     });
   }
 
+  #placeAfterSealed(output: Output): void {
+    if (this.#due !== "nothing") this.#next.splice(this.#next.length - this.#drafted, 0, output);
+    else if (this.#inFlight === undefined) this.#release([output]);
+    else this.#inFlight.outputs.push(output);
+  }
+
   #draftFor(author: Turn | undefined): void {
     if (this.#commits.problem !== undefined && author !== undefined) this.#rememberRecord();
     if (author !== this.#author) this.#seal();
@@ -593,7 +583,6 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #sealContents(): void {
     const hasSections = this.contents.sections?.hasDraft;
     this.#author?.sealed();
-    this.queried?.keep();
     this.contents.seal();
     this.#endDraft();
     if (hasSections) this.sectionsChanged();

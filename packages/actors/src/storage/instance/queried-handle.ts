@@ -1,6 +1,5 @@
 import { ActorError, runningQuery, titleOf } from "../../kernel/index.js";
-import type { ConfirmedContents } from "../gate/confirmed-contents.js";
-import type { ContentsView } from "../gate/contents.js";
+import type { Contents, ContentsView } from "../gate/contents.js";
 import { RESERVED } from "../gate/sections.js";
 import type { SectionAccess } from "../lists/list-handle.js";
 import { DurableHandle } from "./durable-handle.js";
@@ -11,16 +10,12 @@ import { DurableHandle } from "./durable-handle.js";
  */
 export class QueriedHandle extends DurableHandle {
   readonly #cell: { readonly name: string };
-  readonly #confirmed: ConfirmedContents;
+  readonly #contents: Contents;
 
-  constructor(
-    cell: { readonly name: string },
-    confirmed: ConfirmedContents,
-    ...rest: ConstructorParameters<typeof DurableHandle>
-  ) {
+  constructor(cell: { readonly name: string }, ...rest: ConstructorParameters<typeof DurableHandle>) {
     super(...rest);
     this.#cell = cell;
-    this.#confirmed = confirmed;
+    this.#contents = rest[0].contents;
   }
 
   override get<Value>(name: string): Value | undefined {
@@ -90,12 +85,12 @@ export class QueriedHandle extends DurableHandle {
     };
   }
 
-  /** Undefined outside queries. All reads of one query see the same commit. */
+  /** Undefined outside queries. All reads of one query see the same state. */
   #view(isLatest = false): ContentsView | undefined {
     const query = runningQuery(this.#cell);
     if (query === undefined) return undefined;
-    if (isLatest || query.phase === "over") return this.#confirmed.keep();
-    query.view ??= this.#confirmed.keep();
+    if (isLatest || query.phase === "over") return this.#contents.sealedView();
+    query.view ??= this.#contents.sealedView();
     return query.view as ContentsView;
   }
 

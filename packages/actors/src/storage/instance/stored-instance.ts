@@ -16,7 +16,6 @@ import {
 import { AlarmAttempts, type AttemptRules } from "../alarms/alarm-attempts.js";
 import type { Waking } from "../alarms/alarm-timers.js";
 import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
-import { ConfirmedContents } from "../gate/confirmed-contents.js";
 import { Contents } from "../gate/contents.js";
 import type { OpenRecord } from "../gate/open-record.js";
 import { OutputGate, Turn } from "../gate/output-gate.js";
@@ -55,17 +54,11 @@ export interface StoredType extends StorageRules {
 /**
  * The storage of one running singleton or entity, as its cell, its hooks and its alarms use it.
  *
- * If a read-only store refuses a write, the instance keeps the write, and its fields, timers and tasks go on. Calls
- * other than queries wait until the write is stored or has failed. A call that has run before the node learned of the
- * refusal fails with the write. After that:
+ * If a read-only store refuses a write, calls wait until the write is stored or has failed. A failed write is dropped
+ * together with its instance, because fields may hold the refused values.
  *
- * - If the actor has queries, its other calls fail with `STORE_UNAVAILABLE`.
- * - Otherwise, the next call starts a new instance from the confirmed state, because fields may hold the refused
- *   values. Its start hooks fail if they write. A task starts again after the outage.
- * - The instance stops if a method or an alarm is still in progress when its write fails, for example in `flush()`.
- *
- * If a failed write was never sent to the store, the record is unchanged. The actor then restarts with the last
- * confirmed values, and reads keep working.
+ * If a failed write was refused or never sent, the record is unchanged. The next call then starts an instance with the
+ * last confirmed values, so reads keep working. Its start hooks fail if they write. Tasks start again after the outage.
  */
 export class StoredInstance extends OutputGate implements CellStorage {
   readonly #type: StoredType;
@@ -74,8 +67,6 @@ export class StoredInstance extends OutputGate implements CellStorage {
   readonly cell: ActorCell;
   /** The longest timeout of the calls whose writes wait. */
   timeoutMs: number | undefined;
-  /** @internal Set while the instance stays, although the store refuses its writes. */
-  declare private isOutlasting: boolean | undefined;
   readonly #footprint = new Footprint();
   #attempts: AlarmAttempts | undefined;
   #sectionTasks: SectionTasks | undefined;
@@ -86,9 +77,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.cell = cell;
     this.#type = type;
     this.alarms = new InstanceAlarms(this, type.clock);
-    if (cell.group.table.queries !== undefined) this.queried = new ConfirmedContents(this.contents);
     const parts = [this, this.alarms, type, cell.name, typeof actor.onAlarm === "function"] as const;
-    this.handle = this.queried ? new QueriedHandle(cell, this.queried, ...parts) : new DurableHandle(...parts);
+    this.handle = cell.group.table.queries ? new QueriedHandle(cell, ...parts) : new DurableHandle(...parts);
   }
 
   get name(): string {
@@ -187,25 +177,9 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.#type.live.written(this);
   }
 
-  /**
-   * @internal
-   * The instance stays while the store takes no writes. It keeps its writes for later, because its fields may hold them.
-   * Without queries, the key can only be read in a new instance, and a call that waits goes first.
-   */
-  outlasts(why: string): boolean {
-    const { cell } = this;
-    if (!this.isRefused || this.failure !== undefined) return false;
-    if (cell.isStopping || cell.isInProgress || this.permit.isOverdue) return false;
-    if (this.queried === undefined && cell.waiting > 0) return false;
-    this.isOutlasting = true;
-    this.failResponses(why);
-    cell.release();
-    return true;
-  }
-
   override written(version?: number): void {
     if (this.isRefused) {
-      this.isRefused = this.isOutlasting = false;
+      this.isRefused = false;
       queueMicrotask(() => this.cell.release());
     }
     super.written(version);
@@ -213,7 +187,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   holdsCalls(): boolean {
     // A call would see the refused writes, and fail with them. If they fail, the next instance handles the call.
-    if (this.isRefused && !(this.isOutlasting && this.queried)) return true;
+    if (this.isRefused) return true;
     if (this.#type.live.holds(this) || this.#sectionTasks?.holdsCalls() === true) return true;
     if (this.permit.state() !== "waiting") return false;
     this.permit.wait(this);
@@ -257,11 +231,6 @@ export class StoredInstance extends OutputGate implements CellStorage {
   begin(end: CallEnd): Turn | null {
     const { queue } = this;
     if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
-    if (this.isOutlasting) {
-      const what = `${titleOf(this.name)} handles only queries until ${queue?.name} takes its writes again.`;
-      end.fail(new Refusal("STORE_UNAVAILABLE", `${what} ${queue?.problem ?? ""}`.trim(), { actor: this.name }));
-      return null;
-    }
     if (queue === undefined || queue.waiting === 0) return new Turn(this, end);
     const { mailboxSize } = this.#type.services.node.settings;
     if (queue.waiting < Math.min(mailboxSize, MAX_WAITING)) return new Turn(this, end);

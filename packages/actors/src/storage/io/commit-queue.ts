@@ -135,9 +135,6 @@ export class CommitQueue {
   async #awaitWritable(writer: Writer, error: unknown, since: number, failures: number): Promise<boolean> {
     writer.refused?.();
     if (await this.#wait(writer, since, failures)) return true;
-    while (!this.#isStopped && writer.outlasts?.(unknownOutcome(error))) {
-      if (await this.#wait(writer, this.#context.clock.now(), Infinity)) return true;
-    }
     writer.unchanged?.();
     writer.notWritten(notStored(error), error);
     return false;

@@ -23,8 +23,6 @@ export interface Writer {
   readonly isWriting?: boolean;
   /** @internal Its write waits, because the store takes no writes. */
   refused?(): void;
-  /** @internal That wait has lasted as long as calls wait. @returns whether the write should go on waiting */
-  outlasts?(why: string): boolean;
   /** @internal Precedes `notWritten` if the store has certainly applied nothing since the last confirmed write. */
   unchanged?(): void;
   /** Whether its record has neither a state nor alarms, and no other node can have loaded it. */

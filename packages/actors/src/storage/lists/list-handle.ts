@@ -25,7 +25,7 @@ const MAX_NAME = 256;
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
-  /** The confirmed lists, if a query is running. @param isLatest whether to include the commits since its first read */
+  /** The sealed lists, if a query is running. @param isLatest whether to include the writes since its first read */
   queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
   /** Changes the draft. @param isGrowing whether the record can need the later format for that */
   write(change: (sections: Sections) => void, isGrowing: boolean): void;
