@@ -35,6 +35,10 @@ export interface OutputScope {
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result>;
   /** @internal Calls `run` unless the storage shows that the call was handled. */
   once(once: Once, method: string, run: () => unknown): unknown;
+  /** @internal Set if the code has read a write that was undone. It stores and sends nothing more. */
+  undoneRead?: { readonly item: string; readonly failure: Error } | undefined;
+  /** @internal Set for the run of a task, a worker or a stream, which has to end then. */
+  onUndoneRead?: (() => void) | undefined;
 }
 
 // Registered, because two copies of this package may be installed.
@@ -61,7 +65,7 @@ export function inScope<Args extends unknown[], Result>(
   });
 }
 
-/** Only for the start of `runInAsyncScope` of a resource that is used once, whose end leaves the scope. */
+/** Changes the scope of the rest of the running callback, and of all that it starts. */
 export function enterScope(scope: OutputScope | undefined): void {
   scopes.storage ??= new AsyncLocalStorage();
   scopes.storage.enterWith(scope);

@@ -4,6 +4,7 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import { cannotResume } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import type { CallerContext } from "../interception/call-context.js";
+import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
 import { StreamProgress } from "./stream-progress.js";
 
@@ -44,6 +45,7 @@ export class GeneratorRun implements OpenStream {
   /** Undefined if the actor has no storage. */
   readonly progress: StreamProgress | undefined;
   readonly #scope: CallerContext;
+  readonly #output: OutputScope | undefined;
   readonly #generator: AsyncGenerator;
   readonly #context: GeneratorRunContext;
   readonly #controller = new AbortController();
@@ -56,6 +58,9 @@ export class GeneratorRun implements OpenStream {
     const { actor, method, scope } = context;
     this.progress = actor.storage && new StreamProgress(method, this.signal, actor.storage);
     this.#scope = this.progress?.extend(scope) ?? scope;
+    this.#output = actor.storage && scope.runInAsyncScope(outputScope);
+    // The stream fails with its next value: see `hold`.
+    if (this.#output !== undefined) this.#output.onUndoneRead = () => {};
     this.ended = new Promise((resolve) => {
       this.#onEnded = resolve;
     });
@@ -87,13 +92,19 @@ export class GeneratorRun implements OpenStream {
       storage &&
       produced.then(
         (result) => this.#pass(result, storage),
-        async (error: unknown) => Promise.reject(await storage.pass(error)),
+        async (error: unknown) => Promise.reject(await this.hold(error, storage)),
       );
     const settled = (durable ?? produced).then(settle, (error) =>
       settle(undefined, this.signal.aborted ? error : this.#context.threw(error)),
     );
     const step: Step = { settled, isSettled: false, result: undefined, error: undefined };
     return step;
+  }
+
+  /** Holds what the generator has produced until the writes before it are durable. @throws if it has read undone writes */
+  hold<Value>(value: Value, storage: CellStorage): Value | Promise<Value> {
+    if (this.#output?.undoneRead !== undefined) throw this.#output.undoneRead.failure;
+    return storage.pass(value);
   }
 
   interrupt(): void {
@@ -127,7 +138,7 @@ export class GeneratorRun implements OpenStream {
   ): IteratorResult<unknown> | Promise<IteratorResult<unknown>> {
     if (result.done && this.progress?.isReplaying) throw cannotResume(this.#context.method);
     // The source holds the values of a resumable stream a part at a time. One value for each commit could not keep up.
-    return this.isResumable && !result.done ? result : storage.pass(result);
+    return this.isResumable && !result.done ? result : this.hold(result, storage);
   }
 
   #resume<T>(resume: () => T): T {

@@ -79,7 +79,7 @@ export class StreamSource extends DistributedActor.with("read", "end") {
     const needsCommit = this.#needsCommit;
     this.#needsCommit = false;
     this.#hasSentCursor = true;
-    return needsCommit ? await progress.storage.pass(this.#withCursor(part)) : this.#withCursor(part);
+    return needsCommit ? await this.#run.hold(this.#withCursor(part), progress.storage) : this.#withCursor(part);
   }
 
   #withCursor<Part extends StreamPart>(part: Part): Part {

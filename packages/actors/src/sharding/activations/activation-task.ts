@@ -1,4 +1,5 @@
 import { detached } from "@rollcall/core";
+import { inScope, type OutputScope, outputScope } from "../../kernel/index.js";
 
 /** The instance of a worker. */
 interface TaskOwner {
@@ -25,6 +26,9 @@ export class ActivationTask {
   readonly #controller = new AbortController();
   readonly #activation: TaskOwner;
   readonly #onEnd: (end: TaskEnd) => void;
+  /** Undefined without a storage. */
+  #scope: OutputScope | undefined;
+  #isStopped = false;
   #over: PromiseWithResolvers<void> | undefined;
 
   /** Begins the work. @param onEnd is called once, and never before the constructor has returned */
@@ -33,7 +37,11 @@ export class ActivationTask {
     this.#onEnd = onEnd;
     activation.taskBegan(this);
     const { stored } = activation;
-    const begin = async () => await work(this.#controller.signal);
+    const begin = async () => {
+      this.#scope = outputScope();
+      if (this.#scope !== undefined) this.#scope.onUndoneRead = () => this.#abortSignal();
+      await work(this.#controller.signal);
+    };
     const running = detached(() => new Promise((resolve) => (stored ?? UNSCOPED).runTimer(() => resolve(begin()))));
     running.then(
       () => this.#end(),
@@ -42,9 +50,14 @@ export class ActivationTask {
   }
 
   abort(): void {
+    this.#isStopped = true;
+    this.#abortSignal();
+  }
+
+  #abortSignal(): void {
     if (this.#controller.signal.aborted) return;
     // Abort in the scope of the storage: the listeners are code of the worker, whose messages must wait for its writes.
-    detached(() => (this.#activation.stored ?? UNSCOPED).runTimer(() => this.#controller.abort()));
+    detached(() => inScope(this.#scope, () => this.#controller.abort()));
   }
 
   /** Resolves when the work has ended, or was given up. */
@@ -60,9 +73,11 @@ export class ActivationTask {
     this.#end();
   }
 
-  #end(thrown?: TaskEnd["thrown"]): void {
+  #end(given?: TaskEnd["thrown"]): void {
     if (this.#activation.task !== this) return;
-    const wasAborted = this.#controller.signal.aborted;
+    const wasAborted = this.#isStopped;
+    // A run that has read an undone write has failed, however it ends.
+    const thrown = this.#scope?.undoneRead ? { error: this.#scope.undoneRead.failure } : given;
     // Abort after a normal end, too: the work may have left something running that listens to the signal.
     this.abort();
     this.#activation.taskEnded();

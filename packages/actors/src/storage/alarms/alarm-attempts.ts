@@ -1,5 +1,5 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
-import { afterFailure, begunAttempt, type HungTasks, inScope, LAST_RETRY_MS } from "../../kernel/index.js";
+import { afterFailure, begunAttempt, type HungTasks, LAST_RETRY_MS } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import type { SetAlarm } from "../gate/stored-state.js";
 import type { IsolatedAttempt } from "./isolated-attempt.js";
@@ -175,7 +175,6 @@ export class AlarmAttempts {
 
   /** Writes the alarm outside the scope of the call, because the writes of a call are undone if it throws. */
   #store(name: string, alarm: SetAlarm | undefined): void {
-    const gate = this.#gate;
-    inScope(undefined, () => gate.write(() => gate.contents.putAlarm(name, alarm)));
+    this.#gate.storeAlarm?.(name, alarm);
   }
 }

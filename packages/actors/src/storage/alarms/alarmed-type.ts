@@ -57,7 +57,11 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   /** @internal */
   readonly hasEnded: boolean;
   /** @internal */
-  readonly write: OutputGate["write"];
+  readonly storeAlarm: OutputGate["storeAlarm"];
+  /** @internal */
+  readonly dependsOnDraft: OutputGate["dependsOnDraft"];
+  /** @internal */
+  readonly reportTouch: OutputGate["reportTouch"];
   /** @internal */
   readonly runTimer: OutputGate["runTimer"];
 }

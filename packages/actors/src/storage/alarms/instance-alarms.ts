@@ -59,12 +59,13 @@ export class InstanceAlarms {
     // During the start, keep a due alarm, and make the new time its successor. The start hooks run before the handler
     // of the alarm that has caused the start, and would otherwise replace that alarm each time.
     const due = this.isStarting && next !== undefined && !this.#isDue(next) ? contents.alarms.get(name) : undefined;
+    this.#gate.touch?.(["alarm", name]);
     this.#gate.write(() => {
       if (due !== undefined && this.#isDue(due)) due.successor = next as SetAlarm;
       else if (own === undefined) contents.putAlarm(name, next);
       else Object.assign(own, { next, over: contents.alarms.get(name) });
     });
-    if (next === undefined) contents.runningTasks?.get(name)?.abort();
+    if (!contents.alarms.has(name)) contents.runningTasks?.get(name)?.abort();
   }
 
   /** @throws ActorError `INVALID_OPTION` */

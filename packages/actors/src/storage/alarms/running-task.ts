@@ -50,8 +50,8 @@ export class RunningTask {
     const { instance, onAbort } = this.#context;
     if (this.#controller.signal.aborted) return;
     if (instance.contents.runningTasks?.has(this.#begun[0])) detached(onAbort);
-    // The listeners are code of the actor, whose messages must wait for its writes.
-    detached(() => instance.runTimer(() => this.#controller.abort()));
+    // The listeners are code of this run, whose messages must wait for its writes.
+    detached(() => inScope(this.#scope, () => this.#controller.abort()));
   }
 
   /** Counts an aborted run as ended. Its code may go on, but can no longer write. */
@@ -62,7 +62,8 @@ export class RunningTask {
   }
 
   async #run(actor: TaskHook): Promise<void> {
-    this.#scope = outputScope();
+    this.#scope = outputScope() as OutputScope;
+    this.#scope.onUndoneRead = () => this.abort();
     const [name, { failures: attempt }] = this.#begun;
     const { cell, contents } = this.#context.instance;
     if (cell.isStopping || contents.holdsTasks) this.abort();
@@ -74,7 +75,9 @@ export class RunningTask {
   #end(thrown: { readonly error: unknown } | undefined): void {
     const { clock, instance, onEnd, onFailure } = this.#context;
     const [name, alarm] = this.#begun;
-    const wasAborted = this.#controller.signal.aborted;
+    const undoneRead = this.#scope?.undoneRead;
+    const wasAborted = this.#controller.signal.aborted || undoneRead !== undefined;
+    if (undoneRead !== undefined) instance.reportTouch("dropped", undoneRead.item);
     instance.contents.runningTasks?.delete(name);
     // The task may have left something running that listens to the signal.
     this.abort();
@@ -84,18 +87,20 @@ export class RunningTask {
       return;
     }
     if (wasAborted) this.#store(Object.assign(alarm, takenBack));
-    else if (thrown === undefined) this.#store(undefined);
-    else {
+    else if (thrown !== undefined) {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);
-    }
+    } else if (instance.dependsOnDraft(this.#scope) && instance.attempts.isCurrent(this.#begun)) {
+      // The task may have ended because of what it has read. So its end joins the draft, and is undone with it.
+      this.#store(Object.assign(alarm, takenBack));
+      instance.contents.putAlarm(name, undefined);
+    } else this.#store(undefined);
     onEnd(!wasAborted && thrown === undefined);
   }
 
   /** Does nothing if a call has stopped the task, or started it anew. */
   #store(alarm: SetAlarm | undefined): void {
     const { instance } = this.#context;
-    if (!instance.attempts.isCurrent(this.#begun)) return;
-    inScope(undefined, () => instance.write(() => instance.contents.putAlarm(this.#begun[0], alarm)));
+    if (instance.attempts.isCurrent(this.#begun)) instance.storeAlarm(this.#begun[0], alarm);
   }
 }

@@ -3,6 +3,7 @@ import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/stor
 import type { Attempts, Stored } from "../../kernel/index.js";
 import { costOf } from "../io/writer.js";
 import { copyOf, DraftMap } from "./draft-map.js";
+import type { Item } from "./one-draft.js";
 import { isAttempts, type ListHead } from "./section-forms.js";
 import { BACKGROUND_ALARM, Sections } from "./sections.js";
 import {
@@ -157,6 +158,14 @@ export class Contents {
     return this.#values.before !== undefined || this.#alarms.before !== undefined;
   }
 
+  /** @internal Whether the draft has changed an item. */
+  isDrafted([part, name]: Item): boolean {
+    if (part === "storage") return this.hasDraft();
+    if (part === "sends") return this.sections?.hasDraftedSend(name) === true;
+    const members = part === "list" ? this.sections?.lists : part === "value" ? this.#values : this.#alarms;
+    return members?.isDrafted(name) === true;
+  }
+
   putValue(name: string, value: StoredValue | undefined): void {
     this.bytes += (value?.bytes ?? 0) - (this.values.get(name)?.bytes ?? 0);
     this.#values.put(name, value);
@@ -196,6 +205,28 @@ export class Contents {
   }
 
   seal(): void {
+    this.#sealChanges();
+    this.#sealedBytes = this.bytes;
+    // Reset the number of migrations once the record is empty: what this program writes next has its own shape, and not
+    // the shape of a later program.
+    if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
+    if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
+  }
+
+  /** @internal Seals a change, and leaves the draft open. The change must touch no item of the draft. */
+  sealBeside(change: () => void): void {
+    const { bytes } = this;
+    const restorers = [this.#values.setAside(), this.#alarms.setAside(), ...(this.sections?.setAside() ?? [])];
+    try {
+      change();
+    } finally {
+      this.#sealChanges();
+      this.#sealedBytes += this.bytes - bytes;
+      for (const restore of restorers) restore();
+    }
+  }
+
+  #sealChanges(): void {
     this.view &&= undefined;
     this.isDeferred = false;
     this.#areValuesChanged ||= this.#values.before !== undefined || this.sections?.hasDraft === true;
@@ -206,11 +237,6 @@ export class Contents {
     }
     this.#values.seal();
     this.#alarms.seal();
-    this.#sealedBytes = this.bytes;
-    // Reset the number of migrations once the record is empty: what this program writes next has its own shape, and not
-    // the shape of a later program.
-    if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
-    if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
   /** About what the next write will cost, with the draft. */

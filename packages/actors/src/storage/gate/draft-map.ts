@@ -33,6 +33,21 @@ export class DraftMap<Value> {
     this.before = undefined;
   }
 
+  /** @internal Whether the draft has changed a member. Without a name: whether it has added or deleted one. */
+  isDrafted(name: string | undefined): boolean {
+    if (name !== undefined) return this.before?.has(name) === true;
+    return [...(this.before ?? [])].some(([each, value]) => (value !== undefined) !== this.now.has(each));
+  }
+
+  /** Hides the draft, so that other changes can be sealed. @returns a function that brings it back */
+  setAside(): () => void {
+    const { before } = this;
+    this.before = undefined;
+    return () => {
+      this.before = before;
+    };
+  }
+
   /** Without the changes of the draft. */
   get sealed(): ReadonlyMap<string, Value> {
     if (this.before === undefined) return this.now;

@@ -4,6 +4,7 @@ import {
   type CallEnd,
   CallerContext,
   committed,
+  enterScope,
   inScope,
   type Once,
   type OutputScope,
@@ -18,8 +19,10 @@ import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
 import type { Contents } from "./contents.js";
+import { Dependants, describeItem, type Item } from "./one-draft.js";
 import type { Commits, OpenRecord } from "./open-record.js";
 import type { Sections } from "./sections.js";
+import type { SetAlarm } from "./stored-state.js";
 
 /** Something that leaves the actor when the writes before it are durable. */
 interface Output {
@@ -46,11 +49,17 @@ const NO_END: CallEnd = { succeed() {}, fail() {} };
 type Phase = "running" | "closing" | "dropped" | "ended";
 
 // The released types of `Turn` and `OutputGate` refer to each other, so two files would be an import circle.
-/** One call or hook. Its writes are the draft until it ends, or until other work of the actor may have seen them. */
+/** One call or hook, whose writes are the draft. Or other work of the actor, such as a task or a timer: see `one-draft.ts`. */
 export class Turn implements CallEnd, Output, OutputScope {
   isOver: boolean;
   /** Whether the call has read the storage after its actor had stopped. */
   isStale = false;
+  /** @internal */
+  declare undoneRead: OutputScope["undoneRead"];
+  /** @internal */
+  declare onUndoneRead: OutputScope["onUndoneRead"];
+  /** @internal Set for a callback that has left the scope which it shared with others. */
+  declare shared: Turn | undefined;
   readonly gate: OutputGate;
   readonly #end: CallEnd;
   /** The result, while it waits. */
@@ -69,6 +78,11 @@ export class Turn implements CallEnd, Output, OutputScope {
   /** @deprecated Always false. */
   get isDrafted(): boolean {
     return false;
+  }
+
+  /** @internal Whether all callbacks that a call has left behind have this scope, such as the ticks of `setInterval`. */
+  get isShared(): boolean {
+    return this.#end !== NO_END && this.onUndoneRead === undefined;
   }
 
   readAfterEnd(): void {
@@ -143,6 +157,7 @@ export class Turn implements CallEnd, Output, OutputScope {
   }
 
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    if (this.undoneRead !== undefined) return this.gate.refuseUndone(this.undoneRead);
     if (this.needsMark) this.gate.mark(this);
     // Send at once if the gate is open, or if the actor has ended and this turn has read no stale state. A timer or a
     // connection that the actor has created may outlive the actor, and serve other code.
@@ -181,6 +196,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly contents: Contents;
   /** @internal Whether a write waits because the store takes none. Only declared, so that most actors have no such field. */
   declare protected isRefused: boolean | undefined;
+  /** @internal Undefined unless other work has touched the draft. Only declared, like `isRefused`. */
+  declare private dependants: Dependants | undefined;
+  /** @internal Whether any work has read a write that was undone. */
+  declare hasUndoneRead: boolean | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
@@ -227,6 +246,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   protected abstract drop(): void;
   /** A draft that has changed the sections is sealed. */
   protected abstract sectionsChanged(): void;
+  /** @internal Other work has touched an item of a draft, so that the draft was committed early, or the work was dropped. */
+  abstract reportTouch(outcome: "committed" | "dropped", item: string): void;
   /** Calls `run` unless the record shows that the call was handled. */
   abstract handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown;
 
@@ -294,6 +315,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /**
    * Changes the contents. A change outside a call or a hook is sealed at once, because nothing would seal it later.
+   * The caller has to {@link touch} what it changes first.
    *
    * @throws the {@link failure}
    */
@@ -303,11 +325,52 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     // `onStop` can cancel the timer, and nothing can learn of this write.
     if (this.#phase === "dropped" && author === undefined) return;
     if (this.failure !== undefined) throw this.failure;
+    if (author === undefined) {
+      const work = this.#work();
+      if (work?.undoneRead !== undefined) this.reportTouch("dropped", work.undoneRead.item);
+      else this.#writeOutside(change, this.dependants?.itemOf(work));
+      return;
+    }
     this.#draftFor(author);
-    author?.wrote();
+    author.wrote();
     this.#changes++;
     change();
-    if (author === undefined) this.#seal();
+  }
+
+  /** @internal Stores the attempts or the end of an alarm, whatever code is running. No error undoes that. */
+  storeAlarm(name: string, alarm: SetAlarm | undefined): void {
+    if (this.contents.isDrafted(["alarm", name])) this.#seal();
+    inScope(new Turn(this, undefined), () => this.write(() => this.contents.putAlarm(name, alarm)));
+  }
+
+  /** @internal The running code reads an item, or is about to write it. */
+  touch(item: Item, isRead = false): void {
+    if (!this.contents.hasDraft() && !this.hasUndoneRead) return;
+    let work = this.#work();
+    // The next tick of a loop can have the scope of the last one. It goes on once it has read the item again.
+    if (isRead && work?.shared && work.undoneRead?.item === describeItem(item)) work = this.#leave(work.shared);
+    if (work === this.#author || !this.#hasRunningDraft() || !this.contents.isDrafted(item)) return;
+    if (work?.isOver === false) {
+      this.#seal();
+      return;
+    }
+    this.dependants ??= new Dependants();
+    this.dependants.add(work?.shared ?? work, item);
+    if (work !== undefined) this.dependants.addReader(work.isShared ? this.#leave(work) : work, item);
+  }
+
+  /** @internal */
+  dependsOnDraft(work: OutputScope | undefined): boolean {
+    return this.dependants?.itemOf(work) !== undefined;
+  }
+
+  /** @internal The result of an output whose work has read an undone write. */
+  refuseUndone({ failure, item }: NonNullable<Turn["undoneRead"]>): Promise<never> {
+    this.reportTouch("dropped", item);
+    const refused = Promise.reject(failure);
+    // Mark the rejection as handled. It is logged, and a message that the actor does not await must not end the process.
+    refused.catch(() => {});
+    return refused;
   }
 
   /** Gives a call a draft, so that its next output commits it although it has written nothing. */
@@ -357,7 +420,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
    * the output may tell of the writes that are undone.
    */
   flushAfterCall(): Promise<void> {
-    if (this.#phase !== "running" || this.#author?.isOver !== false || !this.contents.hasDraft()) return this.flush();
+    if (this.#phase !== "running" || !this.#hasRunningDraft()) return this.flush();
     this.#draftEnd ??= Promise.withResolvers();
     return this.#draftEnd.promise.then(() => this.durable());
   }
@@ -371,6 +434,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   undo(turn = this.#current()): void {
     if (turn === undefined || this.#author !== turn || !this.contents.hasDraft()) return;
     this.contents.undo();
+    if (this.dependants !== undefined) this.hasUndoneRead = true;
+    this.dependants?.undone(this.name);
+    this.dependants &&= undefined;
     this.#author = undefined;
     if (this.#drafted === 0 && this.#draftEnd === undefined) return;
     const undone = this.#next.splice(this.#next.length - this.#drafted);
@@ -409,15 +475,22 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Like {@link flush}, but the store confirms the record also if nothing was written. */
   confirm(): Promise<void> {
-    const turn = this.#current();
+    const [turn, work] = [this.#current(), this.#work()];
+    if (work?.undoneRead !== undefined) return this.refuseUndone(work.undoneRead);
+    if (turn === undefined && this.#hasRunningDraft() && !this.dependsOnDraft(work)) {
+      this.verify();
+      return this.durable();
+    }
     if (turn?.needsMark) this.mark(turn);
     if (!this.contents.hasDraft()) this.verify();
     return this.flush();
   }
 
-  /** Runs the callback of a timer, outside any call. */
-  runTimer(callback: () => unknown): void {
+  /** Runs the callback of a timer, outside any call. @param setBy the work that has set the timer */
+  runTimer(callback: () => unknown, setBy?: OutputScope): void {
     const turn = new Turn(this, undefined);
+    const touched = setBy && this.dependants?.itemOf(setBy);
+    if (touched !== undefined) this.dependants?.add(turn, touched);
     // Ignore a failure that has been logged, so that it does not end the process. Throw all other errors, including
     // that of a write after an ordinary stop, which has not been logged.
     disown(inScope(turn, callback), (error) => {
@@ -427,8 +500,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Marks the current turn as stale, so that it sends nothing more: it has read the storage of a stopped actor. */
   readAfterEnd(): void {
-    const scope = outputScope();
-    if (scope instanceof Turn && scope.gate === this) scope.readAfterEnd();
+    this.#work()?.readAfterEnd();
   }
 
   /** Runs a hook like a call. */
@@ -555,8 +627,40 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   #current(): Turn | undefined {
+    const work = this.#work();
+    return work?.isOver === false ? work : undefined;
+  }
+
+  /** Undefined if this actor has not started the running code. */
+  #work(): Turn | undefined {
     const scope = outputScope();
-    return scope instanceof Turn && scope.gate === this && !scope.isOver ? scope : undefined;
+    return scope instanceof Turn && scope.gate === this ? scope : undefined;
+  }
+
+  /** Gives the running callback a scope of its own, so that an undone read stops no other callback. */
+  #leave(shared: Turn): Turn {
+    const own = Object.assign(new Turn(this, undefined), { shared });
+    enterScope(own);
+    return own;
+  }
+
+  #hasRunningDraft(): boolean {
+    return this.#author?.isOver === false && this.contents.hasDraft();
+  }
+
+  /** @param touched the item of the draft on which the change may rest */
+  #writeOutside(change: () => void, touched: Item | undefined): void {
+    this.#changes++;
+    if (touched === undefined && this.#hasRunningDraft()) {
+      this.contents.sealBeside(change);
+      if (this.contents.sections !== undefined) this.sectionsChanged();
+      this.#commitSoon("write");
+      return;
+    }
+    if (touched !== undefined) this.reportTouch("committed", describeItem(touched));
+    this.#draftFor(undefined);
+    change();
+    this.#seal();
   }
 
   #waitAsOutput(place: (output: Output) => void): Promise<void> {
@@ -584,6 +688,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const hasSections = this.contents.sections?.hasDraft;
     this.#author?.sealed();
     this.contents.seal();
+    this.dependants &&= undefined;
     this.#endDraft();
     if (hasSections) this.sectionsChanged();
   }
@@ -655,4 +760,11 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
 /** What writes need of a gate. A migration has one without a store. */
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
-  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">>;
+  Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">> & {
+    /** @internal */
+    readonly hasUndoneRead?: boolean | undefined;
+    /** @internal */
+    readonly touch?: OutputGate["touch"];
+    /** @internal */
+    readonly storeAlarm?: OutputGate["storeAlarm"];
+  };

@@ -30,7 +30,7 @@ function formatName(name: string): string {
   return name.startsWith(RESERVED) ? Buffer.from(json.replace(RESERVED, "\\uffff")).toString() : json;
 }
 
-type UsedSection = Pick<Section<unknown>, "before" | "bytes" | "format" | "seal" | "sealed" | "undo">;
+type UsedSection = Pick<Section<unknown>, "before" | "bytes" | "format" | "seal" | "sealed" | "setAside" | "undo">;
 
 /** One member of a state. Its size is measured with each commit, and estimated between two. */
 class Section<Value> extends DraftMap<Value> {
@@ -75,6 +75,15 @@ class Section<Value> extends DraftMap<Value> {
   override undo(): void {
     super.undo();
     this.#draftBytes = 0;
+  }
+
+  override setAside(): () => void {
+    const [restore, bytes] = [super.setAside(), this.#draftBytes];
+    this.#draftBytes = 0;
+    return () => {
+      restore();
+      this.#draftBytes = bytes;
+    };
   }
 
   read(state: object): void {
@@ -239,6 +248,17 @@ export class Sections {
 
   undo(): void {
     for (const section of this.#used) section.undo();
+  }
+
+  /** @internal See `DraftMap.setAside`. */
+  setAside(): (() => void)[] {
+    return this.#used.map((section) => section.setAside());
+  }
+
+  /** @internal Whether the draft has a send to this receiver. Without one: to any receiver. */
+  hasDraftedSend(to: string | undefined): boolean {
+    if (to !== undefined) return this.sends.isDrafted(to);
+    return this.sends.before !== undefined || [...(this.lists.before?.keys() ?? [])].some(isBacklog);
   }
 
   format(): string {

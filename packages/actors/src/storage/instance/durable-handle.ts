@@ -42,6 +42,7 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
   }
 
   lists(): string[] {
+    this.#gate.touch?.(["list"], true);
     return this.access().read()?.listNames.sort() ?? [];
   }
 
@@ -85,6 +86,7 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
     if (queue === undefined) throw needsStore(actor);
     return {
       actor,
+      touch: (item, isRead) => gate.touch?.(item, isRead),
       read() {
         if (gate.hasEnded) gate.readAfterEnd?.();
         return contents.sections;

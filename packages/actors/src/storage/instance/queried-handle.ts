@@ -77,6 +77,7 @@ export class QueriedHandle extends DurableHandle {
     const access = super.access();
     return {
       ...access,
+      touch: (item, isRead) => runningQuery(this.#cell) ?? access.touch(item, isRead),
       queriedLists: (isLatest) => this.#view(isLatest)?.lists,
       write: (change, isGrowing) => {
         this.#refuseInQuery("change a list or store a send");

@@ -12,6 +12,7 @@ import {
 } from "../../kernel/index.js";
 import type { InstanceAlarms } from "../alarms/instance-alarms.js";
 import { storedValue } from "../gate/contents.js";
+import type { Item } from "../gate/one-draft.js";
 import type { Writable } from "../gate/output-gate.js";
 import type { StoreQueue } from "../io/store-queue.js";
 
@@ -81,12 +82,14 @@ export class StorageHandle implements ActorStorage {
         `${size}, and maxStorageBytes allows ${maxBytes}. Keep what grows in storage.list(), or raise it.`,
       );
     }
+    this.#gate.touch?.(["value", name]);
     this.#write(() => contents.putValue(name, value));
   }
 
   delete(name: string): boolean {
     const { contents } = this.#gate;
     checkName(name);
+    this.#gate.touch?.(["value", name]);
     const isSet = contents.values.has(name);
     if (isSet) this.#write(() => contents.putValue(name, undefined));
     else this.#deleteNothing();
@@ -98,12 +101,13 @@ export class StorageHandle implements ActorStorage {
   }
 
   names(): string[] {
-    this.#noteRead();
+    this.#noteRead(["value"]);
     return [...this.#gate.contents.values.keys()].sort();
   }
 
   clear(): void {
     const { contents } = this.#gate;
+    this.#gate.touch?.(["storage"]);
     if (contents.values.size + contents.alarms.size === 0) this.#deleteNothing();
     this.#write(() => {
       for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
@@ -134,11 +138,12 @@ export class StorageHandle implements ActorStorage {
   }
 
   getAlarm(name: string): number | undefined {
-    this.#noteRead();
+    this.#noteRead(["alarm", name]);
     return this.#alarms.get(name)?.at;
   }
 
   deleteAlarm(name: string): boolean {
+    this.#gate.touch?.(["alarm", name]);
     const isSet = this.#alarms.get(name) !== undefined;
     if (isSet) this.#alarms.put(name, undefined);
     else this.#deleteNothing();
@@ -154,17 +159,18 @@ export class StorageHandle implements ActorStorage {
     this.#last = undefined;
   }
 
-  #noteRead(): void {
+  #noteRead(item: Item): void {
+    this.#gate.touch?.(item, true);
     if (this.#gate.hasEnded === true) this.#gate.readAfterEnd?.();
   }
 
   #find(name: string): Stored | undefined {
-    const { contents, hasEnded } = this.#gate;
+    const { contents, hasEnded, hasUndoneRead } = this.#gate;
     const stored = contents.values.get(name)?.stored;
-    this.#noteRead();
+    this.#noteRead(["value", name]);
     this.#lastName = name;
-    // Cache no value during a draft, which may still be undone.
-    this.#last = contents.hasDraft() || hasEnded ? undefined : stored;
+    // Cache no value during a draft, which may still be undone, or if the gate has to notice each read.
+    this.#last = contents.hasDraft() || hasEnded || hasUndoneRead ? undefined : stored;
     return stored;
   }
 

@@ -31,6 +31,13 @@ import type { StorageHandle, StorageRules } from "./storage-handle.js";
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
 
+const TOUCHES = {
+  committed:
+    "a task or timer has used a write of a running method, which commits that method early. Write after the last await",
+  dropped:
+    "a task or timer has read a write that was undone, so this run stores and sends nothing more. A task runs again",
+};
+
 /** The instances whose storage was read after their end. */
 const warned = new WeakSet<StoredInstance>();
 
@@ -98,7 +105,10 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return {
       now: () => clock.now(),
       wallTime: () => wallTime(clock),
-      schedule: (delayMs, callback) => clock.schedule(delayMs, () => this.runTimer(callback)),
+      schedule: (delayMs, callback) => {
+        const setBy = outputScope();
+        return clock.schedule(delayMs, () => this.runTimer(callback, setBy));
+      },
     };
   }
 
@@ -254,6 +264,12 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   protected alarmsChanged(): void {
     this.#type.alarmsChanged(this);
+  }
+
+  /** @internal */
+  reportTouch(outcome: keyof typeof TOUCHES, item: string): void {
+    const method = outcome === "committed" && { method: this.cell.current };
+    this.#type.sectionRules.warn(this.name, TOUCHES[outcome], { ...method, item });
   }
 
   protected drop(): void {

@@ -1,5 +1,6 @@
 import { describeValue, wallTime } from "@rollcall/core";
 import { ActorError, type Stored, type StoredList } from "../../kernel/index.js";
+import type { Item } from "../gate/one-draft.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
 import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
@@ -25,6 +26,8 @@ const MAX_NAME = 256;
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
+  /** See `OutputGate.touch`. */
+  touch(item: Item, isRead?: boolean): void;
   /** The sealed lists, if a query is running. @param isLatest whether to include the writes since its first read */
   queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
   /** Changes the draft. @param isGrowing whether the record can need the later format for that */
@@ -55,11 +58,11 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   }
 
   get start(): number {
-    return this.#head().start;
+    return this.#readHead().start;
   }
 
   get end(): number {
-    return this.#head().end;
+    return this.#readHead().end;
   }
 
   append(...entries: Entry[]): number {
@@ -68,6 +71,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     const bytes = encoded.reduce((sum, each) => sum + each.bytes, 0);
     if (bytes === 0) return this.end - 1;
     this.#requireRoom(bytes);
+    this.#access.touch(["list", name]);
     this.#access.write(({ lists }) => {
       const before = lists.now.get(name) ?? emptyList(rules.newId());
       lists.put(
@@ -76,12 +80,12 @@ export class ListHandle<Entry> implements StoredList<Entry> {
         bytes,
       );
     }, true);
-    return this.end - 1;
+    return this.#head().end - 1;
   }
 
   replace(position: number, entry: Entry): void {
     const [name, rules] = [this.#name, this.#rules];
-    if (whole("The position of replaceEntry", position) < 0 || position >= this.end)
+    if (whole("The position of replaceEntry", position) < 0 || position >= this.#head().end)
       throw invalid(
         "The position of replaceEntry",
         position,
@@ -122,7 +126,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   }
 
   follow(from: number): AsyncGenerator<[number, Entry]> {
-    const list = { actor: this.#access.actor, name: this.#name, pages: this.#rules.pages, end: this.end };
+    const list = { actor: this.#access.actor, name: this.#name, pages: this.#rules.pages, end: this.#head().end };
     return follow({ ...list, decode: (entry) => this.#decode(entry) }, from);
   }
 
@@ -147,10 +151,17 @@ export class ListHandle<Entry> implements StoredList<Entry> {
 
   /** @param change returns whether it has left pages to sweep or to rewrite */
   #change(change: (sections: Sections, list: ListHead) => boolean): void {
+    this.#access.touch(["list", this.#name]);
     this.#access.write((sections) => {
       const list = sections.lists.now.get(this.#name);
       if (list !== undefined && change(sections, list)) sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
     }, false);
+  }
+
+  /** The head, for a result that the program gets. */
+  #readHead(): ListHead {
+    this.#access.touch(["list", this.#name], true);
+    return this.#head();
   }
 
   #head(isLatest = false): ListHead {
@@ -158,7 +169,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   }
 
   #read(span: Span): AsyncGenerator<Page> {
-    return readList(this.#rules.pages, this.#head(), span, () => this.#head(true));
+    return readList(this.#rules.pages, this.#readHead(), span, () => this.#head(true));
   }
 
   async *#each(pages: AsyncIterable<Page>, isReverse: boolean): AsyncGenerator<[number, Entry]> {

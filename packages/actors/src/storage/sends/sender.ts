@@ -61,6 +61,8 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
     if (why !== undefined) throw rules.tooLarge(actor, `cannot send ${method} to ${titleOf(to)}: ${why}`);
     const at = Math.floor(wallTime(rules.clock));
     const stored = { method, args: args.stored, at, ...(context && { context }), ...(key && { key }) };
+    // A backlog feeds the channels of other receivers, too.
+    access.touch(["sends", address === undefined ? to : undefined]);
     access.write((sections) => {
       const { lists, sends } = sections;
       if (address === undefined) {
