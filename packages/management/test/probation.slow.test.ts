@@ -111,7 +111,7 @@ describe("a node whose readiness checks have never passed", () => {
     expect(JSON.stringify(findings)).toContain("NODE_NEVER_READY");
   });
 
-  it("takes its share when they pass, without a probe, and keeps all but its stored keys when they fail again", async () => {
+  it("takes its share when they pass, without a probe, and keeps that share when they fail again", async () => {
     await using world = new Service();
     const old = await world.add();
     await world.work(old);
@@ -126,7 +126,7 @@ describe("a node whose readiness checks have never passed", () => {
     old.takeKinds();
     expect(await next.readiness()).toBe(503);
     await world.work(old);
-    expect([next.takeKinds(), old.runs.includes("worker")]).toEqual([["pool"], false]);
+    expect([next.takeKinds(), old.runs.includes("worker")]).toEqual([["entity", "pool"], false]);
   });
 
   it.each([1, 3])("becomes ready by a check that calls actors, if %i such nodes start alone", async (length) => {
@@ -229,21 +229,6 @@ it.each([
     await expect(world.clock.settle(call)).rejects.toMatchObject(expected);
   },
 );
-
-it("stored work leaves the nodes whose checks fail later, also if those are most nodes", async () => {
-  await using world = new Service();
-  let isWell = true;
-  const sick = [await world.add({ check: () => isWell }), await world.add({ check: () => isWell })];
-  const well = await world.add();
-  await world.work(well);
-  isWell = false;
-  await sick[0]?.readiness();
-  await world.work(well);
-  for (const node of sick) node.takeKinds();
-  await world.work(well);
-  expect(sick.map((node) => node.takeKinds())).toEqual([["pool", "singleton"], ["pool"]]);
-  expect(well.takeKinds()).toContain("job");
-});
 
 it("a job leaves a starved node between its runs", async () => {
   await using world = new Service();

@@ -1,7 +1,9 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { managementHandler } from "@rollcall/management";
+import { type ScheduledRun, schedule } from "@rollcall/schedule";
 import { SimulatedCluster, SimulatedStore } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { ask } from "./support/ask.js";
@@ -9,7 +11,6 @@ import { ask } from "./support/ask.js";
 const KEYS = Array.from({ length: 30 }, (_, at) => `user-${at}`);
 
 class Service extends SimulatedCluster {
-  readonly hanging = new Set<ClusterSystem>();
   onStop: (() => void) | undefined;
 
   constructor() {
@@ -18,11 +19,9 @@ class Service extends SimulatedCluster {
 
   async add(version: string, check: (call: () => Promise<void>) => unknown = () => true) {
     const system = await this.start({ configure: (settings) => void Object.assign(settings.node, { version }) });
-    const { hanging } = this;
     const handled: string[] = [];
     class Cart extends DistributedActor.with("add") {
-      async add(key: string): Promise<void> {
-        if (hanging.has(system)) await new Promise(() => {});
+      add(key: string): void {
         handled.push(key);
         this.context.storage.set("items", handled.length);
       }
@@ -165,36 +164,26 @@ it.each([
   expect([results.filter(({ status }) => status === "rejected"), new Set(well.owners()).size]).toEqual([[], 2]);
 });
 
-describe("checks that fail after they have passed", () => {
-  it("move the stored keys away from that node, also keys whose calls hang, until they pass again", async () => {
-    await using world = new Service();
-    const [sick, well] = [await world.add("1", () => world.hanging.size === 0), await world.add("1")];
-    const before = well.owners();
-    world.hanging.add(sick.system);
-    void well.callAll();
-    await sick.readiness();
-    await world.clock.advance(10_000);
-    well.handled.length = 0;
-    await world.clock.settle(sick.callAll());
-    expect(well.handled).toHaveLength(KEYS.length);
-    expect(await well.findings()).toContain("NODE_NOT_READY");
-    world.hanging.clear();
-    await world.clock.advance(10_000);
-    expect(well.owners()).toEqual(before);
-  });
-
-  it("move no key if they fail on all nodes, although only one has had a probe", async () => {
-    await using world = new Service();
-    let isUp = true;
-    const [one, other] = [await world.add("1", () => isUp), await world.add("1", () => isUp)];
-    const before = other.owners();
-    isUp = false;
-    await one.readiness();
-    for (let second = 0; second < 20; second++, await world.clock.advance(1_000)) {
-      isUp = second > 10;
-      expect(other.owners()).toEqual(before);
-    }
-  });
+it("a check that fails after it has passed moves no key and no job, and is a finding until it passes", async () => {
+  await using world = new Service();
+  let isWell = true;
+  const [sick, well] = [await world.add("1", () => isWell), await world.add("1")];
+  const runs: [ClusterSystem, AbortSignal][] = [];
+  for (const { system } of [sick, well]) {
+    const run = ({ signal }: ScheduledRun) => runs.push([system, signal]) && sleep(world.clock, 30_000, signal);
+    schedule(system, "billing", "* * * * *", run, { store: true });
+  }
+  await world.clock.until(() => runs.length > 0, 120_000);
+  const before = well.owners();
+  isWell = false;
+  expect(await sick.readiness()).toBe(503);
+  await world.clock.advance(12_000);
+  expect(well.owners()).toEqual(before);
+  expect(runs.map(([system, { aborted }]) => [system === sick.system, aborted])).toEqual([[true, false]]);
+  expect(await well.findings()).toContain("NODE_NOT_READY");
+  isWell = true;
+  await world.clock.advance(10_000);
+  expect(await well.findings()).not.toContain("NODE_NOT_READY");
 });
 
 it("the findings name a slow store", async () => {

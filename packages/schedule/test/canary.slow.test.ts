@@ -1,6 +1,7 @@
+import { sleep } from "@rollcall/core";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { expect, it } from "vitest";
-import { schedule } from "../src/index.js";
+import { type ScheduledRun, schedule } from "../src/index.js";
 
 it.each([
   { failing: "2", store: true, nodes: 1 },
@@ -33,3 +34,21 @@ it.each([
     expect(runs).toEqual(["2", "2"]);
   },
 );
+
+it("a run that is aborted because another run of its version has failed is not repeated", async () => {
+  await using world = new SimulatedCluster({ backend: true });
+  const runs: [version: string, at: number][] = [];
+  for (const version of ["1", "2"]) {
+    const system = await world.start({ configure: (settings) => void Object.assign(settings.node, { version }) });
+    const run = async ({ scheduledAt, signal }: ScheduledRun) => {
+      if (runs.push([version, scheduledAt.getTime()]) === 2) throw new Error("the bug");
+      await sleep(world.clock, 90_000, signal);
+      signal.throwIfAborted();
+    };
+    schedule(system, "invoices", "* * * * *", run, { store: true, overlap: true });
+    await world.clock.advance(5_000);
+  }
+  await world.clock.advance(3 * 60_000);
+  expect(runs.map(([version]) => version)).toEqual(["2", "2", "1"]);
+  expect(new Set(runs.map(([, at]) => at)).size).toBe(3);
+});

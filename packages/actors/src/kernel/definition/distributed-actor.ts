@@ -33,7 +33,7 @@ export abstract class DistributedActor<Methods extends string = never> {
    *
    *     class Lamp extends Device.with("dim") { … }
    *
-   * The methods in `queries` are distributed, too. A query only reads, and runs at once on the confirmed state:
+   * The methods in `queries` are distributed, too. A query only reads, and waits for no running method:
    *
    *     class Show extends DistributedActor.with("hold", { queries: ["status"] }) { … }
    *

@@ -25,7 +25,7 @@ export interface SchemaIssue {
 export interface DistributedOptions {
   /** A schema for each parameter. Calls that do not match fail with `INVALID_ARGUMENTS`. Default: no validation. */
   readonly parameters?: readonly StandardSchema[] | undefined;
-  /** Whether the method only reads. A query runs at once on the confirmed state, beside the mailbox. Default `false`. */
+  /** Whether the method only reads. A query runs beside the mailbox, and must assign no field. Default `false`. */
   readonly query?: boolean | undefined;
 }
 

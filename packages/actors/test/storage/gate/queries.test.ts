@@ -126,7 +126,7 @@ it("a query responds during a slow method, and sees its values, lists, alarms an
   expect(await settle(show.all())).toEqual([["seats"], ["log"], 200, true, false]);
 });
 
-it("a query sees neither the write in flight nor the write behind it", async () => {
+it("a query sees the writes of finished methods, and responds when they are confirmed", async () => {
   await using world = await setUp();
   const { settle } = world;
   const show = world.local.get("a");
@@ -136,9 +136,11 @@ it("a query sees neither the write in flight nor the write behind it", async () 
   await world.clock.advance(50);
   const afterSecond = show.sell(3).then(() => show.seats());
   await world.clock.advance(50);
-  expect(await settle(show.seats())).toBe(1);
+  const during = show.seats();
+  await world.clock.advance(1_000);
+  expect(await Promise.race([during, "waits"])).toBe("waits");
   world.store.recover();
-  expect(await settle(Promise.all([afterFirst, afterSecond]))).toEqual([2, 3]);
+  expect(await settle(Promise.all([afterFirst, afterSecond, during]))).toEqual([3, 3, 3]);
 });
 
 it("an asynchronous query reads one commit, and does not delay writes", async () => {

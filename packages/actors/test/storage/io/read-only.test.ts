@@ -126,20 +126,20 @@ it("a refusal does not hide an earlier attempt that the store may have applied",
   expect(await world.outcome(box.add(0))).toBe("STORE_UNAVAILABLE");
 });
 
-it("an actor without a task outlasts a refused write, and shows that write only when it is stored", async () => {
+it("a refused write is dropped with the fields that hold it, and queries and methods still read", async () => {
   await using world = new ReadOnlyWorld();
   const { counter } = await world.counter();
   world.isReadOnly = true;
-  await expect(world.clock.settle(counter.add())).rejects.toThrow("may be stored or not");
-  await world.clock.advance(10_000);
-  const read = () => world.outcome(Promise.all([counter.cached().catch(codeOf), counter.stored("count")]));
-  expect(await read()).toEqual(["STORE_UNAVAILABLE", 1]);
+  const during = sleep(world.clock, 100).then(() => counter.stored("count"));
+  await expect(world.clock.settle(counter.add())).rejects.toThrow("they are not stored");
+  const read = () => world.outcome(Promise.all([counter.cached(), counter.stored("count")]));
+  expect([await world.outcome(during), await read()]).toEqual([1, [1, 1]]);
   world.isReadOnly = false;
   await world.clock.advance(1_000);
-  expect([await read(), world.counters]).toEqual([[2, 2], 1]);
+  expect([await read(), world.counters]).toEqual([[1, 1], 2]);
 });
 
-it("an actor without queries outlasts a refused write if no call needs its confirmed state", async () => {
+it("a refused write that its caller repeats after the outage counts once", async () => {
   await using world = new ReadOnlyWorld();
   const box = (await world.add()).boxes.get("one");
   await world.outcome(box.add());
@@ -148,35 +148,26 @@ it("an actor without queries outlasts a refused write if no call needs its confi
   await world.clock.advance(10_000);
   world.isReadOnly = false;
   await world.clock.advance(1_000);
-  expect([await world.outcome(box.add(0)), world.starts]).toEqual([2, ["one"]]);
+  expect(await world.outcome(box.add())).toBe(2);
 });
 
-it("an idle actor that keeps a refused write is passivated", async () => {
-  await using world = new ReadOnlyWorld({ idleMs: 10_000 });
-  const box = (await world.add()).boxes.get("one");
-  await world.outcome(box.add());
-  world.isReadOnly = true;
-  expect(await world.outcome(box.add())).toBe("NOT_CONFIRMED");
-  await world.clock.advance(30_000);
-  world.isReadOnly = false;
-  await world.clock.advance(1_000);
-  expect([await world.outcome(box.add(0)), world.starts]).toEqual([1, ["one", "one"]]);
-});
-
-it("a task and the queries of its key go on after a refused write", async () => {
+it("queries respond beside a task and calls whose writes are refused, and the task runs again afterwards", async () => {
   await using world = new ReadOnlyWorld();
   const { counter } = await world.counter();
   await world.outcome(counter.work());
   await world.clock.advance(500);
   world.isReadOnly = true;
-  expect(await world.outcome(counter.add())).toBe("NOT_CONFIRMED");
-  expect(await world.outcome(counter.add())).toBe("STORE_UNAVAILABLE");
-  await world.clock.advance(10_000);
-  expect(await world.outcome(counter.stored("count"))).toBe(1);
+  const reads = keysUpTo(300).map(async (_, at) => {
+    await sleep(world.clock, 100 * at);
+    if (at % 3 === 0) void counter.add().catch(codeOf);
+    return await counter.stored("count").catch(codeOf);
+  });
+  expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
+  await world.clock.advance(5_000);
   world.isReadOnly = false;
-  await world.clock.advance(7_000);
-  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work"]]);
-  expect(await world.outcome(counter.cached())).toBe(2);
+  await world.clock.advance(60_000);
+  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
+  expect(await world.outcome(counter.cached())).toBe(1);
 });
 
 it("a task whose writes are refused does not keep its node from leaving", async () => {
