@@ -1,8 +1,9 @@
-import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type ActorRef, DistributedActor, startTask } from "@rollcall/cluster/actors";
 import { INSUFFICIENT_FUNDS } from "../support/protocol.ts";
 
 /** Registers by name. An entity has one, and the singleton has one for each round. */
-export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete", {
+export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete", "order", "fail", {
   queries: ["query"],
 }) {
   query(name: string): string {
@@ -26,6 +27,37 @@ export class Registers extends DistributedActor.with("read", "write", "compareAn
 
   delete(name: string): void {
     this.context.storage.delete(name);
+  }
+
+  /** Lets a task write the value. Until then, the storage has an order under the name of that value. */
+  order(name: string, value: string): void {
+    this.write(value, name);
+    startTask(this.context.storage, value);
+  }
+
+  async onTask(value: string): Promise<void> {
+    for (let step = 0; step < 4; step++, await sleep(10)) this.context.storage.set("step", step);
+    const name = this.read(value);
+    if (name !== "") this.write(name, value);
+    this.delete(value);
+  }
+
+  /** No history has this write, so Porcupine refuses a read that shows it. */
+  async fail(name: string): Promise<void> {
+    this.write(name, "undone");
+    await sleep(15);
+    throw Object.assign(new Error("the write is undone"), { expected: true });
+  }
+}
+
+/** Resolves when a task has written the value. Methods that throw run beside that task. */
+export async function writeByTask(register: ActorRef<Registers>, name: string, value: string): Promise<void> {
+  await register.order(name, value);
+  try {
+    while ((await register.query(value)) !== "") await Promise.allSettled([register.fail(name), sleep(40)]);
+  } catch (cause) {
+    // The query may be safe to repeat, but the write is not.
+    throw new Error("the task may still write", { cause });
   }
 }
 
