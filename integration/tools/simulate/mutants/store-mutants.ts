@@ -47,7 +47,7 @@ const FAULTS: readonly Mutant[] = [
     edits: [["const scope = outputScope();", "const scope = undefined;"]],
   },
   {
-    invariant: GUARANTEES.undone,
+    invariant: GUARANTEES.atomic,
     fault: "the writes of a method that throws are committed",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [["this.gate.undo(this);", ""]],
@@ -79,9 +79,34 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.jobOnce,
     fault: "a job claims a time without comparing it with the stored one",
-    focus: "partition while the store is cut off",
+    focus: "timeoutDowning.*partition while the store is cut off",
     file: "packages/schedule/src/job-record.ts",
     edits: [["|| wanted.at > before", "|| true"]],
+  },
+  {
+    invariant: GUARANTEES.atomic,
+    fault: "each write of a task or a timer commits the running method",
+    file: `${STORAGE}/gate/output-gate.ts`,
+    edits: [["touched === undefined && this.#hasRunningDraft()", "false"]],
+  },
+  {
+    invariant: GUARANTEES.undoneRead,
+    fault: "a task or a timer goes on after it has read a write that was undone",
+    file: `${STORAGE}/gate/one-draft.ts`,
+    edits: [["reader.undoneRead ??= { item, failure };", ""]],
+  },
+  {
+    invariant: GUARANTEES.durable,
+    fault: "the response of a query does not wait for the commit",
+    file: "packages/actors/src/kernel/lifecycle/query-run.ts",
+    edits: [["!storage?.isCommitting", "true"]],
+  },
+  {
+    invariant: GUARANTEES.oneInstance,
+    fault: "a throttled node notices a partition by its stretched clock",
+    focus: "^\\d\\d nodes, leaseMajority.*long throttled partition",
+    file: "packages/swim/src/timing/deadline.ts",
+    edits: [["ownsNothing?.()", "true"]],
   },
 ];
 

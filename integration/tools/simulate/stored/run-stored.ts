@@ -45,7 +45,10 @@ async function play({ check, nodes, seed }: Task, onTrace?: (line: string) => vo
   world.programs.push(program);
 
   /** The search for a mutant needs no more than one violation. */
-  const isDecided = () => world.violations.has(check as Rule);
+  const isDecided = () => {
+    if (check !== undefined) new Audit(world, journal, calls).check();
+    return world.violations.has(check as Rule);
+  };
   const recovers = async () => !isDecided() && (await steps.recover(GUARANTEES.recovers));
   const played = (): Played => {
     new Audit(world, journal, calls).check();

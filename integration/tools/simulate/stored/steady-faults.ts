@@ -83,7 +83,8 @@ export class SteadyFaults {
     world.tell(`${hosts[0]?.join(", ")} cannot reach the others`);
     network.partition(...hosts);
     // With a lease, one of two equal sides starts the instances later.
-    await clock.advance(
+    await this.#compete(
+      sides,
       world.plan.strategy === "leaseMajority" && sides[0]?.length === sides[1]?.length ? 30_000 : 15_000,
     );
     if (!keepsOneSide(world.plan.strategy)) return;
@@ -109,7 +110,7 @@ export class SteadyFaults {
       first.map((node) => node.host),
     );
     const stranger = await world.start(host, true);
-    await world.cluster.clock.advance(15_000);
+    await this.#compete([first, [stranger]], 15_000);
     await this.#requireOneWriter([first, [stranger]]);
     stranger.leavesAt = world.now;
     world.cluster.kill(stranger.system);
@@ -158,6 +159,16 @@ export class SteadyFaults {
     const refused = QUIET_KEYS.filter((key) => before.has(key) && !during.has(key));
     if (refused.length > 0) world.violate(GUARANTEES.readsGoOn, `${refused} cannot be read`);
     this.#program.scene.load = "quick work";
+  }
+
+  /** Lets time pass in which both sides ask for each key. A key changes sides only on demand. */
+  async #compete(sides: readonly Side[], forMs: number): Promise<void> {
+    const world = this.#world;
+    for (let leftMs = forMs; leftMs > 0; leftMs -= 2_500) {
+      const nodes = sides.flatMap((side) => side.find((each) => world.active.includes(each)) ?? []);
+      for (const node of nodes) for (const key of KEYS) void this.#program.callerOf(node).call(key, READ);
+      await world.cluster.clock.advance(2_500);
+    }
   }
 
   async #requireOneWriter(sides: readonly Side[]): Promise<void> {

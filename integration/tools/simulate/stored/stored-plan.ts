@@ -10,7 +10,7 @@ export interface StoredPlan extends StepsPlan {
 }
 
 /** A large cluster costs several times as much as a small one. So few scenarios have one, and those have one step. */
-const LARGE = { share: 0.15, from: 8 };
+const LARGE = { share: 0.12, from: 8 };
 const STEPS = 3;
 
 /** Where both sides of a partition go on, only the store protects the keys. */
