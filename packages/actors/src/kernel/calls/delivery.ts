@@ -70,6 +70,8 @@ export interface CellStorage {
   begin(end: CallEnd): (CallEnd & OutputScope) | null;
   /** @internal Whether the state is the current one. If not, it fails the query, or releases or stops the cell later. */
   permitsQuery?(query: Pick<CallEnd, "fail">): boolean;
+  /** @internal Set once nothing can leave the instance. */
+  readonly failure?: unknown;
   /** @internal Whether a query can see writes that are not confirmed. */
   readonly isCommitting?: boolean;
   /** @internal Holds an output until those writes are confirmed. */

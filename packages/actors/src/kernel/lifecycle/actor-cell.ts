@@ -620,7 +620,9 @@ export class ActorCell implements Work {
     }
     if (this.#stopping?.isHookDue !== true) return;
     if (this.#active > 0 || this.#isHookRunning) return;
-    this.#passQueriesOn();
+    // After a failed commit, no query can respond here. Its caller repeats it on the next instance.
+    if (this.storage?.failure === undefined) this.#passQueriesOn();
+    else this.#endQueries(() => actorStopped(this.name, this.#cause));
     // Wait for the queries that no next instance takes, such as those of a plain actor.
     if (this.isQueried) return;
     if (this.streams > 0) {

@@ -165,6 +165,8 @@ export class LocalActors implements CalledActors, CellOwner {
   }
 
   dropGivenUp(): void {
+    // Queries are in no mailbox, and a stop may wait for them.
+    for (const sweep of [...this.waitingBytes.sweepers]) sweep();
     if (![...this.#groups.values()].some(({ waiting }) => waiting > 0)) return;
     for (const cell of this.#cells.values()) cell.dropGivenUp();
   }

@@ -262,3 +262,30 @@ it("hung queries are limited until their callers give up, and a plain actor stop
   await settle(Promise.all([desk.seats(1_000), desk.stop()]));
   expect(events).toEqual(["read", "stopped"]);
 });
+
+it("a stop waits for a query only until the node of its caller is down", async () => {
+  let hasStopped = false;
+  class Slow extends DistributedActor.with("end", { queries: ["hang"] }) {
+    hang(): Promise<void> {
+      return new Promise(() => {});
+    }
+
+    end(): void {
+      void this.context.stop();
+    }
+
+    override onStop(): void {
+      hasStopped = true;
+    }
+  }
+  await using world = new SimulatedCluster({ discovery: true });
+  const [owner, caller] = [await world.start(), await world.start()];
+  const slow = owner.singleton.host("slow", Slow);
+  await world.clock.advance(5_000);
+  void Promise.allSettled([caller.singleton.proxy("slow", Slow).hang()]);
+  await world.clock.advance(100);
+  await world.clock.settle(slow.end());
+  world.kill(caller);
+  await world.clock.advance(4_000);
+  expect(hasStopped).toBe(true);
+});

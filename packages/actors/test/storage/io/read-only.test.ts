@@ -181,3 +181,14 @@ it("a task whose writes are refused does not keep its node from leaving", async 
   await world.clock.settle(system.shutdown());
   expect(world.clock.now() - begunAt).toBeLessThan(2_000);
 });
+
+it("a query of a singleton that waits for a refused write runs on the next instance", async () => {
+  await using world = new ReadOnlyWorld();
+  const system = await world.start();
+  const store = world.wrap(world.storeOf(system));
+  const counter = system.singleton.host("counter", { actor: Counter, store }, "one", world);
+  await world.outcome(counter.add());
+  world.isReadOnly = true;
+  const calls = [counter.add(), sleep(world.clock, 100).then(() => counter.stored("count"))];
+  expect(await world.outcome(Promise.all(calls.map((call) => call.catch(codeOf))))).toEqual(["NOT_CONFIRMED", 1]);
+});
