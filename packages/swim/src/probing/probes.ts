@@ -12,8 +12,6 @@ import { Probe } from "./probe.js";
 const PATIENCE = 0.5;
 /** Share of a round that should be over before a ping starts the next one. */
 const MIN_ROUND_SHARE = 0.75;
-/** The local health with which a node begins in a sparse mesh: its first probes include handshakes. */
-const FIRST_HEALTH = 4;
 
 /**
  * The regular probes, in rounds that all nodes count alike. In each round, every node has a {@link Pairing partner}.
@@ -100,7 +98,6 @@ export class Probes {
     cancel(this.#next);
     if (members.size === 0) return;
     this.#share = meetingShare(this.#context);
-    if (this.#round === 0 && this.#share < 1) health.raise(FIRST_HEALTH);
     if (this.#context.ownsNothing?.()) health.raise(Math.max(0, Math.ceil(slowdown(this.#context)) - health.scale(1)));
     this.#round = round;
     this.#startedAt = at;
