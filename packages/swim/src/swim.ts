@@ -8,10 +8,11 @@ import type { SwimOptions, SwimOptionsInput } from "./options/options.js";
 import { resolveOptions } from "./options/resolve-options.js";
 import { SwimError } from "./options/swim-error.js";
 import { OutOfTurnProbes } from "./probing/out-of-turn-probes.js";
+import { PartitionWatch } from "./probing/partition-watch.js";
 import { Probes } from "./probing/probes.js";
 import { Rechecks } from "./probing/rechecks.js";
 import { Relays } from "./probing/relays.js";
-import { RollCall } from "./probing/roll-call.js";
+import { ROLL_CALL_ROUND, RollCall } from "./probing/roll-call.js";
 import type { Context } from "./state/context.js";
 import { createCounters, type SwimCounters } from "./state/counters.js";
 import type { SwimDirective } from "./state/directive.js";
@@ -54,7 +55,7 @@ export interface SwimContext {
   readonly received?: ((id: string) => number | undefined) | undefined;
   /** @internal Whether a message to a member needs no handshake. Default: none does. */
   readonly isConnected?: ((id: string) => boolean) | undefined;
-  /** @internal Whether nothing on this node has to stop if the others have given it up. Default: false. */
+  /** @internal Whether nothing on this node has to stop if the others have given it up. Default: unknown. */
   readonly ownsNothing?: (() => boolean) | undefined;
   /** @internal Whether this node stalls again and again in a large cluster. Default: false. */
   readonly isOverloaded?: (() => boolean) | undefined;
@@ -84,8 +85,7 @@ export class Swim {
   readonly #connectionEvidence: ConnectionEvidence;
   readonly #rechecks: Rechecks;
   readonly #rollCall: RollCall;
-  /** How long this process has stalled since it last received a message. */
-  #unheardStallMs = 0;
+  readonly #watch: PartitionWatch;
   #pausedAt: number | undefined;
 
   /** @throws SwimError `INVALID_OPTION` or `INVALID_MEMBER` */
@@ -113,6 +113,7 @@ export class Swim {
       ownsNothing,
       time: new ProtocolTime(now, { stallThresholdMs, listenMs: probeTimeoutMs }),
       timerQueue: new TimerQueue(),
+      deadlines: new TimerQueue(),
       health: new LocalHealth(options.maxLocalHealth),
       self: new Member(selfId),
       members: new Members(random),
@@ -149,16 +150,17 @@ export class Swim {
     this.#messages = new MessageHandler(this.#context, this.#memberStates, relays, this.#connectionEvidence);
     this.#rechecks = new Rechecks(this.#context, this.#checks);
     this.#rollCall = new RollCall(this.#context, this.#memberStates);
+    this.#watch = new PartitionWatch(this.#context, this.#memberStates, this.#rollCall, () => this.#probes.neighbours);
     this.#probes = new Probes(this.#context, this.#memberStates, () => {
       this.#rechecks.tryNext();
-      this.#rollCall.watchHealth(() => this.#probes.neighbours);
+      this.#watch.review();
     });
   }
 
   /** Time of the next {@link wake}; infinity if there is no member to watch. */
   get nextAt(): number {
-    const { timerQueue, time } = this.#context;
-    return time.onClock(timerQueue.nextAt);
+    const { deadlines, timerQueue, time } = this.#context;
+    return Math.min(time.onClock(timerQueue.nextAt), deadlines.nextAt);
   }
 
   /** Local health: 0 is healthy, `maxLocalHealth` the worst. */
@@ -268,10 +270,11 @@ export class Swim {
     const isUnheard = message[0] === KIND.ping && message[4] === STATUS.unreachable && message[3] < this.incarnation;
     if (isUnheard && sender !== undefined && !this.#memberStates.wasApart(sender)) this.#rollCall.unheard();
     this.#messages.receive(from, sender, message);
-    this.#unheardStallMs = 0;
     if (message[0] === KIND.ping && sender !== undefined) {
       this.#probes.pinged(sender, message[6]);
       this.#rollCall.pinged(message[6]);
+      this.#watch.pinged();
+      if (message[6] === ROLL_CALL_ROUND) this.#watch.alert();
     }
     this.#end();
   }
@@ -327,25 +330,26 @@ export class Swim {
   /** Advances protocol time. If the caller is much later than {@link nextAt}, this process has stalled. */
   #begin(now: number): void {
     const { timerQueue, counters, health, options, time } = this.#context;
+    const lateMs = now - this.nextAt;
     const stalledMs = time.advance(now, timerQueue.nextAt);
-    if (stalledMs === 0) return;
-    counters.stalls++;
-    // As if the probes of that time had failed.
-    health.raise(Math.round(stalledMs / options.probeIntervalMs));
-    // Many short stalls hold up the probes as much as a long one.
-    this.#unheardStallMs += stalledMs + options.probeTimeoutMs;
-    if (stalledMs > pauseMs(options) || this.#unheardStallMs > 2 * pauseMs(options)) this.#wokeUp(now - stalledMs);
+    if (stalledMs > 0) {
+      counters.stalls++;
+      // As if the probes of that time had failed.
+      health.raise(Math.round(stalledMs / options.probeIntervalMs));
+    }
+    if (lateMs > pauseMs(options)) this.#wokeUp(now - lateMs);
+    if (lateMs > options.stallThresholdMs) this.#watch.alert();
   }
 
   #wokeUp(since: number): void {
-    this.#unheardStallMs = 0;
     this.#pausedAt = since;
     this.#rollCall.askAnew();
   }
 
   #end(): void {
-    const { timerQueue, outbox, time } = this.#context;
+    const { deadlines, timerQueue, outbox, time } = this.#context;
     timerQueue.runDue(time.now);
+    deadlines.runDue(time.clockNow);
     outbox.empty();
   }
 }

@@ -278,7 +278,8 @@ describe("local health after probes", () => {
   });
 
   it("bad health lengthens interval and time-out, and each answered probe improves it by one", () => {
-    const machine = failed(() => {});
+    // A node with instances would send further pings, to notice a partition.
+    const machine = failed((here) => void Object.assign(here, { ownsNothing: true }));
     expect(machine.swim.explain()).toMatchObject({ localHealth: 2, probeIntervalMs: 3000, probeTimeoutMs: 900 });
     const start = machine.now;
     const next = machine.take("ping").at(-1);

@@ -13,7 +13,10 @@ const FAULTS: readonly Mutant[] = [
     fault: "a node finds the missing members one after the other",
     file: "packages/swim/src/probing/roll-call.ts",
     edits: [
-      ["#askAll(silent: readonly Member[]): void {", "#askAll(silent: readonly Member[]): void { if (silent) return;"],
+      [
+        "#askAll(silent: readonly Member[], lateMs: number): void {",
+        "#askAll(silent: readonly Member[], lateMs: number): void { if (silent) return;",
+      ],
     ],
   },
   {

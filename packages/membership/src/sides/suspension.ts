@@ -81,7 +81,9 @@ export class Suspension {
       this.since = now;
       // After a long pause, the other side may have started the instances already.
       const pausedAt = Math.min(...[...missing].map(([, { isAfterPause, since }]) => (isAfterPause ? since : now)));
-      this.#stopAt = Math.max(now + times.stopMs, Math.min(now, pausedAt + times.noticeMs) + times.holdMs);
+      // Count from when this review was due, so that a blocked event loop does not postpone the stop.
+      const dueAt = Math.min(now, this.nextAt, pausedAt + times.noticeMs);
+      this.#stopAt = Math.max(now + times.stopMs, dueAt + times.holdMs);
     }
     const byRecord = now >= unconfirmedAt ? arbiter?.times : undefined;
     if (byRecord !== undefined) this.#stopAt = Math.min(this.#stopAt, now + byRecord.holdMs);

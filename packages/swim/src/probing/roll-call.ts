@@ -5,10 +5,11 @@ import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
 import { slowdown } from "../state/overload.js";
 import { drawNearby, isUnmet, meetingShare } from "../state/sparse-mesh.js";
+import { setDeadline } from "../timing/deadline.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
 
 /** The round in a ping whose sender misses many members. No regular probe has it. */
-const ROLL_CALL_ROUND = 0;
+export const ROLL_CALL_ROUND = 0;
 
 /** Number of members that are asked at first, and next. */
 const FEW = 3;
@@ -17,8 +18,6 @@ const SAMPLE = 9;
 const SILENT_SHARE = 0.4;
 /** How often a silent member is asked in a probe interval, so that lost packets do not look like a partition. */
 const TRIES = 2;
-/** From this score of local health on, the regular probes are too slow to notice a partition in time. */
-const ILL = 2;
 /** Number of probe intervals after a sample in which the doubts of other members start no further one. */
 const QUIET_INTERVALS = 4;
 
@@ -56,6 +55,8 @@ interface Question {
  * asked is *absent*. If some members have answered, they help to probe the absent ones, which are then suspected.
  * If none has, this node is the one that is cut off. It tells no member, and waits for the longest suspicion.
  *
+ * The steps until a member is absent have {@link setDeadline deadlines}. The steps that lead to a verdict use protocol time.
+ *
  * After a pause of this process, the node asks all, and a member is absent at once. But a busy process pauses again and
  * again, and may read each ack only after its next pause. So an ack counts for {@link noticeMs} from when its ping was
  * sent, across pauses. If the network failed right after that ping, the member is absent as soon as in any partition.
@@ -67,10 +68,8 @@ export class RollCall {
   readonly #provenUntil = new WeakMap<Member, number>();
   #step: Timer | undefined;
   #followUp: Timer | undefined;
-  #watch: Timer | undefined;
   /** Marks the members as absent that have answered an earlier question, and not the open one. */
   #expiry: Timer | undefined;
-  #heardAt = 0;
   /** How many absent members have answered so far. */
   #acks = 0;
   #sampledAt = Number.NEGATIVE_INFINITY;
@@ -82,18 +81,20 @@ export class RollCall {
     this.#memberStates = memberStates;
   }
 
-  /** A probe has failed, and one of its helpers was silent, too. */
-  doubt(): void {
-    if (this.#step?.run === undefined) this.#sample(SAMPLE, 2);
+  /**
+   * A probe has failed, and one of its helpers was silent, too. Or a member has not answered the `PartitionWatch`.
+   *
+   * @param spentMs how much of the time for the sample has passed already
+   */
+  doubt(spentMs = 0): void {
+    if (this.#step?.run === undefined) this.#sample(spentMs);
   }
 
   /** A member has pinged this node. @param round {@link ROLL_CALL_ROUND} if it asks all */
   pinged(round: unknown): void {
     const { options, time } = this.#context;
-    this.#heardAt = time.now;
-    if (round !== ROLL_CALL_ROUND) return;
     const isQuiet = time.now < this.#sampledAt + QUIET_INTERVALS * options.probeIntervalMs;
-    if (this.#step?.run === undefined && !isQuiet) this.#sample(SAMPLE, 2);
+    if (round === ROLL_CALL_ROUND && !isQuiet) this.doubt();
   }
 
   /** A member still considers this node unreachable, although the node has refuted that. */
@@ -124,10 +125,7 @@ export class RollCall {
       question.isExcused = open?.isExcused === true;
       question.earlier = earlier.filter((each) => !isOver(each));
     }
-    const isProven = (member: Member) =>
-      time.clockNow < this.provenUntil(member) && !this.#context.members.isAbsent(member);
-    for (const member of members.filter(isProven)) this.#excuse(member);
-    this.#markAbsent(members.filter((member) => !isProven(member)));
+    this.#excuseOrMiss(members);
   }
 
   /** Until when the last ack that a member had to send itself shows that it is present, by the clock. */
@@ -147,29 +145,11 @@ export class RollCall {
 
   /** Asks all members without a sample, and does not pass the doubt on to them. */
   call(needsAck: boolean): void {
-    const { members } = this.#context;
+    const { members, options } = this.#context;
     cancel(this.#step);
     const asked = [...members].filter((member) => member.status !== STATUS.unreachable && !members.isAbsent(member));
-    this.#askAndWait(asked, undefined, 1, (silent) => this.#markAbsent(silent));
+    this.#askAndWait(asked, undefined, options.probeIntervalMs, (silent) => this.#markAbsent(silent));
     if (needsAck) for (const question of this.#open.values()) question.needsAck = true;
-  }
-
-  /**
-   * Must be called in each round. A node in bad health probes slowly, so it asks a few when the pings of others end.
-   *
-   * @param few returns the members whose pings are expected, unless these are random ones
-   */
-  watchHealth(few?: () => readonly Member[] | undefined): void {
-    const { health, options, time, timerQueue } = this.#context;
-    if (health.score < ILL || this.#watch?.run !== undefined) return;
-    const silenceMs = (options.probesAtOnce + 1) * options.probeIntervalMs;
-    const at = this.#heardAt + silenceMs > time.now ? this.#heardAt + silenceMs : time.now + silenceMs;
-    const heardAt = this.#heardAt;
-    this.#watch = timerQueue.add(at, () => {
-      if (health.score >= ILL && this.#heardAt === heardAt && this.#step?.run === undefined)
-        this.#sample(FEW, 1, few?.());
-      this.watchHealth(few);
-    });
   }
 
   /** An unreachable member has answered. If many others are unreachable, the partition may be over for them, too. */
@@ -207,57 +187,61 @@ export class RollCall {
     else if (isProof) this.#excuse(member);
   }
 
-  /** Gives a member one probe interval for the open question, but no time beyond its proof. */
+  /** Gives a member time for the open question until its proof ends. */
   #excuse(member: Member): void {
-    const { members, options, time, timerQueue } = this.#context;
+    const { deadlines, members } = this.#context;
     (this.#open.get(member) as Question).isExcused = true;
     members.setAbsent(member, false);
-    const at = time.now + Math.min(options.probeIntervalMs, this.provenUntil(member) - time.onClock(time.now));
+    const at = this.provenUntil(member);
     if (this.#expiry?.run !== undefined && this.#expiry.at <= at) return;
     cancel(this.#expiry);
-    this.#expiry = timerQueue.add(at, () => {
-      this.#markAbsent([...this.#open].flatMap(([silent, { needsAck }]) => (needsAck ? silent : [])));
+    this.#expiry = deadlines.add(at, () => {
+      this.#excuseOrMiss([...this.#open].flatMap(([silent, { needsAck }]) => (needsAck ? silent : [])));
     });
   }
 
-  #sample(count: number, intervals: number, chosen?: readonly Member[]): void {
+  #excuseOrMiss(silent: readonly Member[]): void {
     const { members, time } = this.#context;
-    const asked = chosen?.filter((member) => !members.isAbsent(member)) ?? members.draw(count, STATUS.suspect);
+    const isProven = (member: Member) => time.clockNow < this.provenUntil(member) && !members.isAbsent(member);
+    for (const member of silent.filter(isProven)) this.#excuse(member);
+    this.#markAbsent(silent.filter((member) => !isProven(member)));
+  }
+
+  #sample(spentMs: number): void {
+    const { members, options, time } = this.#context;
+    const asked = members.draw(SAMPLE, STATUS.suspect);
     if (asked.length === 0) return;
-    if (count === SAMPLE) this.#sampledAt = time.now;
-    this.#askAndWait(asked, undefined, intervals, (silent) => {
+    this.#sampledAt = time.now;
+    this.#askAndWait(asked, undefined, 2 * options.probeIntervalMs - spentMs, (silent, overdueMs) => {
       const gone = [...members].filter(({ status }) => status === STATUS.unreachable).length + members.absent.size;
       const silentShare = 1 - (1 - gone / members.size) * (1 - silent.length / asked.length);
       const isMany = silentShare >= SILENT_SHARE && silent.some(({ status }) => status === STATUS.reachable);
-      if (isMany && count === SAMPLE) this.#askAll(silent);
-      else {
-        for (const member of silent) this.forget(member);
-        if (isMany) this.#sample(SAMPLE, 2);
-      }
+      if (isMany) this.#askAll(silent, overdueMs);
+      else for (const member of silent) if (!this.#open.get(member)?.needsAck) this.forget(member);
     });
   }
 
-  #askAll(silent: readonly Member[]): void {
+  #askAll(silent: readonly Member[], lateMs: number): void {
     this.#markAbsent(silent);
-    const { members } = this.#context;
+    const { members, options } = this.#context;
     const others = [...members].filter((member) => member.status !== STATUS.unreachable && !members.isAbsent(member));
-    this.#askAndWait(others, ROLL_CALL_ROUND, 1, (absent) => this.#markAbsent(absent));
+    this.#askAndWait(others, ROLL_CALL_ROUND, options.probeIntervalMs - lateMs, (absent) => this.#markAbsent(absent));
   }
 
   #askAndWait(
     asked: readonly Member[],
     round: number | undefined,
-    intervals: number,
-    then: (silent: Member[]) => void,
+    waitMs: number,
+    then: (silent: Member[], lateMs: number) => void,
   ): void {
-    const { options, time, timerQueue } = this.#context;
     const repeats = !this.#context.isOverloaded?.();
     for (const member of asked) if (repeats || !this.#open.has(member)) this.#ask(member, round);
-    const stepMs = (options.probeIntervalMs / TRIES) * (this.#context.ownsNothing?.() ? slowdown(this.#context) : 1);
-    this.#step = timerQueue.add(time.now + stepMs, () => {
+    const stepMs = Math.min(waitMs, this.#context.options.probeIntervalMs / TRIES);
+    this.#step = setDeadline(this.#context, stepMs, (lateMs) => {
       const silent = asked.filter((member) => this.#isSilent(member));
-      if (intervals > 1 / TRIES && silent.length > 0) this.#askAndWait(silent, round, intervals - 1 / TRIES, then);
-      else then(silent);
+      const leftMs = waitMs - stepMs - lateMs;
+      if (leftMs > 0 && silent.length > 0) this.#askAndWait(silent, round, leftMs, then);
+      else then(silent, Math.max(0, -leftMs));
     });
   }
 

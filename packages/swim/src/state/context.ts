@@ -24,6 +24,8 @@ export interface Context {
   readonly isOverloaded?: (() => boolean) | undefined;
   readonly time: ProtocolTime;
   readonly timerQueue: TimerQueue;
+  /** @internal Timers by the clock, which goes on during a stall. */
+  readonly deadlines: TimerQueue;
   readonly health: LocalHealth;
   /** This node's own record. It is not in {@link members}, and always reachable. */
   readonly self: Member;
