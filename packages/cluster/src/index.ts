@@ -24,6 +24,7 @@ export {
   type DowningLeaseView,
   type DowningStrategy,
   type DowningView,
+  defaultDowning,
   downAll,
   formatVersion,
   isClusterError,

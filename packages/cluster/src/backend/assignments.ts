@@ -1,4 +1,4 @@
-import { ClusterError } from "@rollcall/membership";
+import { ClusterError, defaultDowning } from "@rollcall/membership";
 import type { ClusterSettings } from "../settings.js";
 
 /** The settings that a backend can fill. */
@@ -55,5 +55,7 @@ export async function assignedBy(
     // The program may have replaced the group with a changed copy.
     if (placeOf(settings, path)[0][name] !== first) assigned.add(path);
   }
+  // This strategy leaves the choice to a backend.
+  if (settings.downing === defaultDowning()) assigned.delete("downing");
   return assigned;
 }

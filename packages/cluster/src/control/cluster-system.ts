@@ -93,7 +93,7 @@ export class ClusterSystem implements AsyncDisposable {
     try {
       readPorts(settings);
       validateSettings(name, settings);
-      adaptToOwnDetector(settings, assigned);
+      adaptToOwnDetector(settings);
       if (settings.client) adaptToClient(settings);
       const start = () => RunningNode.start(name, settings, backend);
       const node = await detached(() => (replaces ? replaceEarlierNode(name, settings, start) : start()));

@@ -81,8 +81,24 @@ describe.each([2, 3, 20])("with the default strategy and %i nodes", (size) => {
 
 it.each<[string, Configure]>([
   ["names the strategy", withTimeout],
-  ["names the default detector", (settings) => (settings.failureDetector = SWIM_PRESETS.lan)],
-  ["changes the detector in place", (settings) => Object.assign(settings.failureDetector, { suspicionMinMs: 700 })],
+  ["names a faster preset", (settings) => (settings.failureDetector = SWIM_PRESETS.local)],
+  ["shortens the suspicions", (settings) => Object.assign(settings.failureDetector, { suspicionMinMs: 700 })],
 ])("a program that %s downs a silent machine after about 3 s", async (_, configure) => {
   expect(await downedAfter(3, unplug, configure)).toBeLessThan(4_000);
+});
+
+describe.each([{ discovery: true }, { backend: true }])("in a cluster with %o", (options) => {
+  it.each([{}, { suspicionMinMs: 3_000 }, { suspicionMaxMs: 9_000 }, { probeIntervalMs: 1_000 }, { gossipFanout: 4 }])(
+    "a stall of 8 s removes no node if the program sets the preset lan with the changes %o",
+    async (changes) => {
+      const configure = (settings: ClusterSettings) => {
+        settings.failureDetector = { ...SWIM_PRESETS.lan, ...changes };
+      };
+      await using world = new Simulation({ ...options, configure });
+      const systems = await formed(world, 3);
+      world.pause(systems[1] as ClusterSystem, 8_000);
+      await world.clock.advance(20_000);
+      expect(areUnited(systems)).toBe(true);
+    },
+  );
 });

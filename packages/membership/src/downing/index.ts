@@ -19,4 +19,4 @@ export {
   type StaticQuorumOptions,
   staticQuorum,
 } from "./side-strategies.js";
-export { noDowning, type TimeoutDowningOptions, timeoutDowning } from "./timeout-downing.js";
+export { defaultDowning, noDowning, type TimeoutDowningOptions, timeoutDowning } from "./timeout-downing.js";

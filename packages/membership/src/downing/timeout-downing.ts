@@ -31,14 +31,19 @@ export function timeoutDowning(options: TimeoutDowningOptions = {}): DowningStra
  * The default strategy: `timeoutDowning()`, except that a member which may be stalled has to be unreachable for 8 s. The
  * time of the failure detector comes on top, and is the margin in which the member can respond again.
  *
+ * Setting this strategy is the same as setting none. A backend replaces it with its own strategy. If the failure
+ * detector has a shorter `suspicionMinMs` than the preset `lan`, the node uses plain `timeoutDowning()`.
+ *
  * The two strategies have one name, because nodes can mix them safely: the time of the leader applies.
  *
  * A member is not stalled if its address refuses connections, or if its connection has closed and its address accepts
  * no new one.
  */
 export function defaultDowning(): DowningStrategy {
-  return byTimeout(DOWNING_DEFAULTS.timeoutDowning.afterMs, STALL_MS);
+  return DEFAULT;
 }
+
+const DEFAULT = byTimeout(DOWNING_DEFAULTS.timeoutDowning.afterMs, STALL_MS);
 
 /** @param stallMs replaces `afterMs` for a member that may be stalled */
 function byTimeout(afterMs: number, stallMs: number): DowningStrategy {

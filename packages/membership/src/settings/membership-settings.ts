@@ -65,7 +65,8 @@ export interface MembershipSettings {
   /** When a cluster has a leader. */
   leadership: {
     /**
-     * Below this number of reachable members, no new leader is elected, and so no joining member becomes up. Default 2.
+     * Below this number of reachable members, no new leader is elected, and so no joining member becomes up. A backend
+     * lowers the default to 1. Default 2.
      */
     minimumMembers: number;
     /** Whether a cluster that was up keeps a leader below `minimumMembers`. Default `true`. */
@@ -88,11 +89,15 @@ export interface MembershipSettings {
      */
     lease?: Lease | true | undefined;
   };
-  /** How failures are detected: one of `SWIM_PRESETS`, or numbers of your own. Default: `{ ...SWIM_PRESETS.lan }`. */
+  /**
+   * How failures are detected: one of `SWIM_PRESETS`, or numbers of your own. A backend raises `suspicionMinMs` to 11,000
+   * and `suspicionMaxMs` to 15,000, unless you assign this group, or change one of the two or `probeIntervalMs`.
+   * Default: `{ ...SWIM_PRESETS.lan }`.
+   */
   failureDetector: SwimOptions;
   /**
-   * Decides about unreachable members. Use the same strategy on every node. If you set neither this nor `failureDetector`,
-   * a member that may be stalled gets 8 s instead of 1 s. Default: `timeoutDowning()`.
+   * Decides about unreachable members. Use the same strategy on every node. Without a backend, the default gives a member
+   * that may be stalled 8 s, or 1 s if you lower `failureDetector.suspicionMinMs`. Default: `defaultDowning()`.
    */
   downing: DowningStrategy;
   /** Records of removed members. They keep old gossip from adding a removed member again. */
