@@ -11,8 +11,9 @@ const FAULTS: readonly Mutant[] = [
     edits: [['if (results[at] === "ok") writer.written(', "if (results[at]) writer.written("]],
   },
   {
-    invariant: GUARANTEES.kept,
+    invariant: GUARANTEES.durable,
     fault: "a commit that has failed counts as written",
+    focus: "the store (fails|is cut off)",
     file: "packages/actors/src/storage/io/commit-queue.ts",
     edits: [["void this.repeat(failed, error, begunAt);", "for (const { writer } of failed) writer.written();"]],
   },

@@ -15,7 +15,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.linearizable,
     fault: "a renewal is trusted from its response on",
-    focus: "timeoutDowning.*pause in a renewal(,|$)",
+    focus: "timeoutDowning.*takeover during a renewal",
     file: `${TENURE}/tenure.ts`,
     edits: [
       ["term.trustUntil(trustedUntil(sentAt, trustMs));", "term.trustUntil(trustedUntil(clock.now(), trustMs));"],
@@ -45,7 +45,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.linearizable,
     fault: "the tenure is checked when a call begins, and not when its outputs leave",
-    focus: "timeoutDowning.*pause in a method(,|$)",
+    focus: "timeoutDowning.*takeover during a method",
     file: `${STORAGE}/gate/output-gate.ts`,
     edits: [['this.#isKnownOpen && this.permit.state() === "valid"', "this.#isKnownOpen"]],
   },

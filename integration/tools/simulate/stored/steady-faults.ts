@@ -5,6 +5,7 @@ import { ADD, READ, type Request } from "./program/caller.ts";
 import { BUSY_KEYS, KEYS, QUIET_KEYS } from "./program/keys.ts";
 import type { LedgersProgram } from "./program/ledgers-program.ts";
 import { GUARANTEES } from "./rules.ts";
+import type { StoreConnections } from "./store-connections.ts";
 
 export const STEADY_FAULTS = [
   "long partition",
@@ -14,6 +15,8 @@ export const STEADY_FAULTS = [
   "second cluster",
   "pause of an isolated node",
   "failing readiness check",
+  "takeover during a renewal",
+  "takeover during a method",
 ] as const;
 
 export type SteadyFault = (typeof STEADY_FAULTS)[number];
@@ -27,11 +30,13 @@ const DECISION_MS = 90_000;
 export class SteadyFaults {
   readonly #world: MisbehavingWorld;
   readonly #store: SimulatedStore;
+  readonly #connections: StoreConnections;
   readonly #program: LedgersProgram;
 
-  constructor(store: SimulatedStore, program: LedgersProgram) {
+  constructor(store: SimulatedStore, connections: StoreConnections, program: LedgersProgram) {
     this.#world = program.scene.world;
     this.#store = store;
+    this.#connections = connections;
     this.#program = program;
   }
 
@@ -47,6 +52,8 @@ export class SteadyFaults {
     if (fault === "long throttled partition") await this.#throttledPartition(victim);
     if (fault === "failing readiness check") await this.#failReadiness(victim);
     if (fault === "pause of an isolated node") await this.#pauseIsolated(victim);
+    if (fault === "takeover during a renewal") await this.#takeOver(victim, "renewal");
+    if (fault === "takeover during a method") await this.#takeOver(victim, "method");
     world.tell("the fault is over");
     this.#store.recover();
     world.cluster.network.heal();
@@ -144,6 +151,29 @@ export class SteadyFaults {
     await clock.advance(1_050);
     await this.#confirmed([victim], READ);
     this.#program.scene.load = "quick work";
+  }
+
+  /** The node pauses in the middle of its work, and the others write its keys. It wakes behind a partition, and reads. */
+  async #takeOver(victim: MisbehavingNode, work: "renewal" | "method"): Promise<void> {
+    const world = this.#world;
+    const { clock, network } = world.cluster;
+    const others = world.running.filter((node) => node !== victim);
+    this.#program.scene.load = "reads";
+    if (work === "method") world.blockNext.add(victim);
+    else this.#connections.onRenewal.set(world.cluster.clockOf(victim.system), () => void world.pause(victim, 5_000));
+    // A node without keys may never begin that work.
+    for (let leftMs = 5_000; leftMs > 0 && victim.pausedUntil === undefined; leftMs -= 500) await clock.advance(500);
+    world.blockNext.clear();
+    this.#connections.onRenewal.clear();
+    network.partition(
+      [victim.host],
+      others.map(({ host }) => host),
+    );
+    void world.pause(victim, 20_000);
+    await clock.advance(10_001);
+    await this.#confirmed(others, ADD);
+    for (const key of KEYS) void this.#program.callerOf(victim).call(key, READ);
+    await clock.advance(2_000);
   }
 
   async #outage(): Promise<void> {

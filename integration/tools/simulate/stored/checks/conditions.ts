@@ -4,7 +4,7 @@ import type { SteadyFault } from "../steady-faults.ts";
 import type { Step, StoreFault } from "../stored-steps.ts";
 
 /** The faults in which running members may not reach each other. */
-const SEPARATES = /partition|cut|pause|throttle/;
+const SEPARATES = /partition|cut|pause|throttle|takeover/;
 
 /** Knows from the faults so far which conditions of docs/production/guarantees.md hold. */
 export class Conditions {

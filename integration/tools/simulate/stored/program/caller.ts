@@ -69,17 +69,22 @@ export class Caller {
     const { load, world } = this.#scene;
     const { random } = world;
     const once = (request: Request) => () => this.call(key, request);
-    const anyhow = (request: Request) => () => (random() < 0.3 ? this.#repeat(key, request) : this.call(key, request));
+    const anyhow = (request: Request) => (): Promise<unknown> =>
+      random() < 0.3 ? this.#repeat(key, request) : this.call(key, request);
     const alarm = pick<AlarmName>(random, ["instant", "brief"]);
     const receiver = pick(random, BUSY_KEYS);
     const flag = random() < 0.5;
+    const addTwo = anyhow((ledger, call) => ledger.addTwo(call, flag ? receiver : undefined));
+    const beginChore = once((ledger, call) =>
+      ledger.beginChore(call, pick(random, CHORES), pick(random, ["task", "timer"] as const)),
+    );
     return [
       [10, once((ledger) => ledger.query(pick(random, REGISTERS)))],
       [3, once((ledger) => ledger.querySlowly())],
       [3, once((ledger, call) => ledger.readSlowly(call))],
       [8, anyhow(ADD)],
       [8, once((ledger, call) => ledger.addCached(call))],
-      [14, anyhow((ledger, call) => ledger.addTwo(call, flag ? receiver : undefined))],
+      [8, addTwo],
       [4, once((ledger, call) => ledger.addAndThrow(call))],
       [6, anyhow((ledger, call) => ledger.addAndTell(call, flag ? "call" : "publish"))],
       [key === SINGLETON ? 0 : 1, once((ledger, call) => ledger.addAndStop(call))],
@@ -88,7 +93,8 @@ export class Caller {
       [5, once((ledger, call) => ledger.remind(call, alarm))],
       [load === "everything" ? 0.5 : 0, once((ledger, call) => ledger.remind(call, "slow"))],
       [2, once((ledger, call) => ledger.cancel(call, alarm))],
-      [10, once((ledger, call) => ledger.beginChore(call, pick(random, CHORES), flag ? "task" : "timer"))],
+      [2, beginChore],
+      [10, () => beginChore().then(addTwo)],
     ];
   }
 
