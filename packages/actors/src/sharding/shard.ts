@@ -235,7 +235,12 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
     const wasStopping = this.machine.phase === "stopping";
     this.move.stopped(activation);
     if (type.single === undefined) this.calls.release(name);
-    else if (!wasStopping && this.runs && this.residents.size === 0) this.#restartLater();
+    else if (!wasStopping && this.runs && this.residents.size === 0) {
+      // After a refused write, go on from the open record, as an entity does. A later start could not load it.
+      const isReadable = activation.stored?.confirmed !== undefined && activation.cell.handled > 0;
+      if (isReadable && !this.move.isPending) this.#startSingle(name);
+      else this.#restartLater();
+    }
   }
 
   packStates(mustMove: boolean): boolean {

@@ -27,6 +27,16 @@ class ReadOnlyWorld extends StoredWorld {
     };
   };
 
+  /** Another node makes the calls. */
+  async singleton() {
+    const [system, caller] = [await this.start(), await this.start()];
+    await this.join([caller], system);
+    system.singleton.host("counter", { actor: Counter, store: this.wrap(this.storeOf(system)) }, "one", this);
+    const counter = caller.singleton.proxy("counter", Counter);
+    await this.outcome(counter.add());
+    return { counter };
+  }
+
   async counter() {
     const system = await this.start();
     const store = this.wrap(this.storeOf(system));
@@ -151,24 +161,28 @@ it("a refused write that its caller repeats after the outage counts once", async
   expect(await world.outcome(box.add())).toBe(2);
 });
 
-it("queries respond beside a task and calls whose writes are refused, and the task runs again afterwards", async () => {
-  await using world = new ReadOnlyWorld();
-  const { counter } = await world.counter();
-  await world.outcome(counter.work());
-  await world.clock.advance(500);
-  world.isReadOnly = true;
-  const reads = keysUpTo(300).map(async (_, at) => {
-    await sleep(world.clock, 100 * at);
-    if (at % 3 === 0) void counter.add().catch(codeOf);
-    return await counter.stored("count").catch(codeOf);
-  });
-  expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
-  await world.clock.advance(5_000);
-  world.isReadOnly = false;
-  await world.clock.advance(60_000);
-  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
-  expect(await world.outcome(counter.cached())).toBe(1);
-});
+it.for(["counter", "singleton"] as const)(
+  "queries of a %s respond beside a task and calls whose writes are refused",
+  async (kind) => {
+    await using world = new ReadOnlyWorld();
+    const { counter } = await world[kind]();
+    await world.outcome(counter.work());
+    await world.clock.advance(500);
+    world.isReadOnly = true;
+    const reads = keysUpTo(300).map(async (_, at) => {
+      await sleep(world.clock, 100 * at);
+      if (at % 3 === 0) void counter.add().catch(codeOf);
+      return await counter.stored("count").catch(codeOf);
+    });
+    expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
+    await world.clock.advance(5_000);
+    expect(world.counters).toBeLessThan(150);
+    world.isReadOnly = false;
+    await world.clock.advance(60_000);
+    expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
+    expect(await world.outcome(counter.cached())).toBe(1);
+  },
+);
 
 it("a task whose writes are refused does not keep its node from leaving", async () => {
   await using world = new ReadOnlyWorld();
@@ -180,15 +194,4 @@ it("a task whose writes are refused does not keep its node from leaving", async 
   const begunAt = world.clock.now();
   await world.clock.settle(system.shutdown());
   expect(world.clock.now() - begunAt).toBeLessThan(2_000);
-});
-
-it("a query of a singleton that waits for a refused write runs on the next instance", async () => {
-  await using world = new ReadOnlyWorld();
-  const system = await world.start();
-  const store = world.wrap(world.storeOf(system));
-  const counter = system.singleton.host("counter", { actor: Counter, store }, "one", world);
-  await world.outcome(counter.add());
-  world.isReadOnly = true;
-  const calls = [counter.add(), sleep(world.clock, 100).then(() => counter.stored("count"))];
-  expect(await world.outcome(Promise.all(calls.map((call) => call.catch(codeOf))))).toEqual(["NOT_CONFIRMED", 1]);
 });
