@@ -65,8 +65,8 @@ export class Ledger extends DistributedActor.with(...METHODS, { queries: ["query
   readonly #instance: Instance;
   readonly #stopped = new AbortController();
   #cache: Reading | undefined;
-  /** The first write of `addTwo`, while that method awaits. */
-  #draft: Write | undefined;
+  /** The first write of the last `addTwo`, and when that method has ended. */
+  #draft: { readonly first: Write; readonly endsAt: number } | undefined;
 
   constructor(key: string, scene: Scene, outlets: Outlets) {
     super();
@@ -145,12 +145,12 @@ export class Ledger extends DistributedActor.with(...METHODS, { queries: ["query
     const before = this.read(call);
     const first = this.#write({ call, ...(sendsTo && { sendsTo }) });
     first.rest = "unfinished";
-    this.#draft = first;
+    this.#draft = { first, endsAt: Infinity };
     if (this instanceof ReentrantLedger) this.#allowEarlyCommit();
     if (this.#happens(0.2)) this.#setAlarm("instant");
     if (this.#happens(0.15)) await this.#flush();
     await this.#wait();
-    this.#draft = undefined;
+    this.#draft = { first, endsAt: this.#scene.world.now };
     first.rest = this.#happens(0.4) ? "thrown" : this.#write();
     if (first.rest === "thrown") throw errorWith(before);
     return this.#read();
@@ -320,7 +320,9 @@ export class Ledger extends DistributedActor.with(...METHODS, { queries: ["query
   }
 
   #allowEarlyCommit(): void {
-    if (this.#draft !== undefined) this.#draft.mayCommitEarly = true;
+    // Other work can still touch the draft between the last statement of a method and the settling of its promise.
+    if (this.#draft !== undefined && this.#scene.world.now <= this.#draft.endsAt)
+      this.#draft.first.mayCommitEarly = true;
   }
 
   async #slowly(work: Promise<unknown>): Promise<void> {
