@@ -163,7 +163,7 @@ export class MisbehavingWorld {
 
   /** Blocks processes for half of the time, as a CPU limit does. The blocks are too short to count as pauses. */
   throttle(nodes: readonly MisbehavingNode[]): void {
-    const blockMs = pick(this.random, [100, 300, 300, 400]);
+    const blockMs = pick(this.random, [250, 300, 300, 400]);
     const block = (node: MisbehavingNode) => {
       if (!this.throttled.has(node) || !this.cluster.isRunning(node.system)) return;
       this.cluster.pause(node.system, blockMs);
