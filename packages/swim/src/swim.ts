@@ -86,6 +86,8 @@ export class Swim {
   readonly #rechecks: Rechecks;
   readonly #rollCall: RollCall;
   readonly #watch: PartitionWatch;
+  /** How long this process has stalled since it last received a message. */
+  #unheardStallMs = 0;
   #pausedAt: number | undefined;
 
   /** @throws SwimError `INVALID_OPTION` or `INVALID_MEMBER` */
@@ -270,6 +272,7 @@ export class Swim {
     const isUnheard = message[0] === KIND.ping && message[4] === STATUS.unreachable && message[3] < this.incarnation;
     if (isUnheard && sender !== undefined && !this.#memberStates.wasApart(sender)) this.#rollCall.unheard();
     this.#messages.receive(from, sender, message);
+    this.#unheardStallMs = 0;
     if (message[0] === KIND.ping && sender !== undefined) {
       this.#probes.pinged(sender, message[6]);
       this.#rollCall.pinged(message[6]);
@@ -337,11 +340,15 @@ export class Swim {
       // As if the probes of that time had failed.
       health.raise(Math.round(stalledMs / options.probeIntervalMs));
     }
-    if (lateMs > pauseMs(options)) this.#wokeUp(now - lateMs);
-    if (lateMs > options.stallThresholdMs) this.#watch.alert();
+    if (lateMs <= options.stallThresholdMs) return;
+    // Between stalls that follow each other closely, a node has too few turns for the steps of a roll call.
+    this.#unheardStallMs += lateMs + options.probeTimeoutMs;
+    if (lateMs > pauseMs(options) || this.#unheardStallMs > 2 * pauseMs(options)) this.#wokeUp(now - lateMs);
+    this.#watch.alert();
   }
 
   #wokeUp(since: number): void {
+    this.#unheardStallMs = 0;
     this.#pausedAt = since;
     this.#rollCall.askAnew();
   }

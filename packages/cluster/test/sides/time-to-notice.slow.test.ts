@@ -26,9 +26,9 @@ function singletonIn({ clock }: Simulation) {
   return { starts, stops, hostOn: (system: ClusterSystem) => void system.singleton.host("owned", Owned) };
 }
 
-/** Blocks a process again and again for 30 s, with gaps of about 100 ms. */
-function throttle(world: Simulation, system: ClusterSystem, blockMs: number): void {
-  for (let at = blockMs * world.random(); at < 30_000; at += blockMs + 50 + 100 * world.random()) {
+/** Blocks a process again and again for 30 s. */
+function throttle(world: Simulation, system: ClusterSystem, blockMs: number, gapMs = 100): void {
+  for (let at = blockMs * world.random(); at < 30_000; at += blockMs + gapMs * (0.5 + world.random())) {
     world.clock.schedule(at, () => void (world.isRunning(system) && world.pause(system, blockMs)));
   }
 }
@@ -56,6 +56,25 @@ describe("throttled nodes", () => {
       await world.clock.until(() => starts.length === 2 && stops.length === 1);
       expect(Number(stops[0]) - cutAt).toBeLessThan(8_500);
       expect(Number(starts[1]) - Number(stops[0])).toBeGreaterThan(1_000);
+    },
+  );
+
+  it.each([5, 0.3])(
+    "one of two nodes stops its singleton in time with only %f ms between its blocks",
+    async (gapMs) => {
+      for (let cutAfterMs = 8_000; cutAfterMs < 12_000; cutAfterMs += 700) {
+        await using world = WORLDS.leaseMajority();
+        const [next, owner] = (await formed(world, 2)) as [ClusterSystem, ClusterSystem];
+        const { hostOn, starts, stops } = singletonIn(world);
+        hostOn(owner);
+        await world.clock.until(() => starts.length === 1);
+        throttle(world, owner, 950, gapMs);
+        await world.clock.advance(cutAfterMs);
+        cutOff(world, [owner]);
+        hostOn(next);
+        await world.clock.until(() => starts.length === 2 && stops.length === 1);
+        expect(Number(starts[1]) - Number(stops[0])).toBeGreaterThan(1_000);
+      }
     },
   );
 

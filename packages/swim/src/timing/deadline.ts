@@ -2,8 +2,8 @@ import type { Context } from "../state/context.js";
 import { slowdown } from "../state/overload.js";
 import type { Timer } from "./timer-queue.js";
 
-/** Timers run before sockets are read. So a deadline that has passed in a stall waits this long, in milliseconds. */
-const READ_MS = 10;
+/** Timers run before sockets are read. So a deadline that is later than this waits one turn, in milliseconds. */
+const LATE_MS = 10;
 
 /**
  * Sets a timer for a step by which a node notices a partition. The other side takes over after a fixed time, so neither
@@ -22,7 +22,7 @@ export function setDeadline(context: Context, inMs: number, run: (lateMs: number
     due?.();
   };
   deadlines.add(at, () => {
-    if (time.clockNow - at > READ_MS) deadlines.add(time.clockNow + READ_MS, ring);
+    if (time.clockNow - at > LATE_MS) deadlines.add(time.clockNow + 1, ring);
     else ring();
   });
   return timer;
