@@ -235,12 +235,19 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
     const wasStopping = this.machine.phase === "stopping";
     this.move.stopped(activation);
     if (type.single === undefined) this.calls.release(name);
-    else if (!wasStopping && this.runs && this.residents.size === 0) {
-      // After a refused write, go on from the open record, as an entity does. A later start could not load it.
-      const isReadable = activation.stored?.confirmed !== undefined && activation.cell.handled > 0;
-      if (isReadable && !this.move.isPending) this.#startSingle(name);
-      else this.#restartLater();
-    }
+    else if (!wasStopping && this.runs && this.residents.size === 0) this.#restartAfter(activation);
+  }
+
+  /** After a refused write, a singleton goes on from its open record, as an entity does. A new claim would close it. */
+  #restartAfter({ cell, name, stored }: Activation): void {
+    const start = () => {
+      if (this.machine.phase === "active" && this.residents.size === 0) this.#startSingle(name);
+    };
+    const isReadable = stored?.confirmed !== undefined && !stored.alarms.isStarting;
+    if (!isReadable || this.machine.phase !== "active" || this.move.isPending) this.#restartLater();
+    else if (cell.handled > 0) start();
+    // A timer that writes would otherwise restart the instance without a pause.
+    else this.host.later(RESTART_AFTER_MS, start);
   }
 
   packStates(mustMove: boolean): boolean {

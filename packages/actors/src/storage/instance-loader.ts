@@ -83,7 +83,8 @@ export class InstanceLoader {
   async #prepare(instance: StoredInstance, actor: object): Promise<void> {
     const { alarms, group, shared } = this.#context;
     const { cell, contents, id, name } = instance;
-    const isForAlarm = shared.queue !== undefined && alarms.isWaking(name);
+    // A read-only store would refuse the count, and the reads that wait for this start would fail.
+    const isForAlarm = shared.queue?.isReadOnly === false && alarms.isWaking(name);
     const countAttempt = () => {
       if (!cell.hasEnded) instance.attempts.begin();
       const flushing = instance.flush();

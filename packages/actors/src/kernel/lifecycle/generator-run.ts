@@ -159,6 +159,7 @@ export class GeneratorRun implements OpenStream {
   #end(): void {
     const { actor, streams } = this.#context;
     this.#deadline?.cancel();
+    if (this.#output !== undefined) this.#output.onUndoneRead = undefined;
     this.#onEnded?.();
     this.#onEnded = undefined;
     // `onStop` may follow, which runs in no context.

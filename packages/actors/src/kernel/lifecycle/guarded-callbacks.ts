@@ -1,17 +1,18 @@
 /** No caller waits for a timer or an abort listener of an actor, so Node.js would end the process for its error. */
 import { type Clock, wallTime } from "@rollcall/core";
-import { disown } from "@rollcall/core/internal";
 
 type OnError = (error: unknown) => void;
 type Listener = Parameters<EventTarget["addEventListener"]>[1];
 
 /** Unlike `callSafely`, it keeps the context, in which the messages of a stored actor wait for its writes. */
-function attempt(callback: () => unknown, onError: OnError): void {
+function attempt(callback: () => unknown, onError: OnError): Promise<unknown> | undefined {
   try {
-    disown(callback(), onError);
+    const result = callback();
+    if (typeof Object(result).then === "function") return Promise.resolve(result).catch(onError);
   } catch (error) {
     onError(error);
   }
+  return undefined;
 }
 
 export function guardedClock(clock: Clock, onError: OnError): Clock {

@@ -42,7 +42,8 @@ export class ActivationTask {
       if (this.#scope !== undefined) this.#scope.onUndoneRead = () => this.#abortSignal();
       await work(this.#controller.signal);
     };
-    const running = detached(() => new Promise((resolve) => (stored ?? UNSCOPED).runTimer(() => resolve(begin()))));
+    const { promise: running, reject, resolve } = Promise.withResolvers<void>();
+    detached(() => (stored ?? UNSCOPED).runTimer(() => begin().then(resolve, reject)));
     running.then(
       () => this.#end(),
       (error: unknown) => this.#end({ error }),

@@ -53,8 +53,28 @@ export class Dependants {
       const item = describeItem(this.#touched.get(reader) as Item);
       const what = `A method of ${titleOf(actor)} has thrown, so its change of ${item} was undone`;
       const failure = new Refusal("NOT_CONFIRMED", `${what}. The code that has read it has to run again.`, { actor });
-      reader.undoneRead ??= { item, failure };
+      reader.undoneRead ??= { item, failure, dropped: new Set() };
       if (reader.onUndoneRead !== undefined) queueMicrotask(reader.onUndoneRead);
     }
   }
+}
+
+/**
+ * For work that has read an undone write, and now touches an item. Its writes are dropped without an error, so that a
+ * tick still sets its next timer. But a loop must not go on like that for ever.
+ *
+ * Code that an ended call or callback has left behind, such as `setInterval`, can have one scope for all its ticks. An
+ * error there would end the process. So it begins afresh when it repeats the read, or a write that was dropped.
+ *
+ * @returns whether the work begins afresh
+ * @throws ActorError `NOT_CONFIRMED` if a run or callback repeats a write that was dropped
+ */
+export function beginsAfresh({ onUndoneRead, undoneRead }: OutputScope, item: Item, isRead: boolean): boolean {
+  if (undoneRead === undefined) return false;
+  const [name, isLeftBehind] = [describeItem(item), onUndoneRead === undefined];
+  if (isRead) return isLeftBehind && name === undoneRead.item;
+  const isRepeated = undoneRead.dropped.has(name);
+  undoneRead.dropped.add(name);
+  if (isRepeated && !isLeftBehind) throw undoneRead.failure;
+  return isRepeated;
 }

@@ -19,7 +19,7 @@ import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
 import type { Contents } from "./contents.js";
-import { Dependants, describeItem, type Item } from "./one-draft.js";
+import { beginsAfresh, Dependants, describeItem, type Item } from "./one-draft.js";
 import type { Commits, OpenRecord } from "./open-record.js";
 import type { Sections } from "./sections.js";
 import type { SetAlarm } from "./stored-state.js";
@@ -78,11 +78,6 @@ export class Turn implements CallEnd, Output, OutputScope {
   /** @deprecated Always false. */
   get isDrafted(): boolean {
     return false;
-  }
-
-  /** @internal Whether all callbacks that a call has left behind have this scope, such as the ticks of `setInterval`. */
-  get isShared(): boolean {
-    return this.#end !== NO_END && this.onUndoneRead === undefined;
   }
 
   readAfterEnd(): void {
@@ -347,8 +342,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   touch(item: Item, isRead = false): void {
     if (!this.contents.hasDraft() && !this.hasUndoneRead) return;
     let work = this.#work();
-    // The next tick of a loop can have the scope of the last one. It goes on once it has read the item again.
-    if (isRead && work?.shared && work.undoneRead?.item === describeItem(item)) work = this.#leave(work.shared);
+    if (work !== undefined && beginsAfresh(work, item, isRead)) work = this.#leave(work);
     if (work === this.#author || !this.#hasRunningDraft() || !this.contents.isDrafted(item)) return;
     if (work?.isOver === false) {
       this.#seal();
@@ -356,7 +350,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     }
     this.dependants ??= new Dependants();
     this.dependants.add(work?.shared ?? work, item);
-    if (work !== undefined) this.dependants.addReader(work.isShared ? this.#leave(work) : work, item);
+    if (work !== undefined)
+      this.dependants.addReader(work.onUndoneRead || work.shared ? work : this.#leave(work), item);
   }
 
   /** @internal */
@@ -491,9 +486,16 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const turn = new Turn(this, undefined);
     const touched = setBy && this.dependants?.itemOf(setBy);
     if (touched !== undefined) this.dependants?.add(turn, touched);
+    turn.onUndoneRead = () => {};
+    const result = inScope(turn, callback);
+    const ended = () => {
+      turn.onUndoneRead = undefined;
+    };
+    if (result instanceof Promise) result.then(ended, ended);
+    else ended();
     // Ignore a failure that has been logged, so that it does not end the process. Throw all other errors, including
     // that of a write after an ordinary stop, which has not been logged.
-    disown(inScope(turn, callback), (error) => {
+    disown(result, (error) => {
       if (error !== this.failure || (this.#dropped === undefined && !turn.isStale)) throw error;
     });
   }
@@ -638,8 +640,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /** Gives the running callback a scope of its own, so that an undone read stops no other callback. */
-  #leave(shared: Turn): Turn {
-    const own = Object.assign(new Turn(this, undefined), { shared });
+  #leave(work: Turn): Turn {
+    const own = Object.assign(new Turn(this, undefined), { shared: work.shared ?? work });
     enterScope(own);
     return own;
   }

@@ -143,8 +143,7 @@ export class StorageHandle implements ActorStorage {
   }
 
   deleteAlarm(name: string): boolean {
-    this.#gate.touch?.(["alarm", name]);
-    const isSet = this.#alarms.get(name) !== undefined;
+    const isSet = this.getAlarm(name) !== undefined;
     if (isSet) this.#alarms.put(name, undefined);
     else this.#deleteNothing();
     return isSet;

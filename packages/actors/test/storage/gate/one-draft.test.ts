@@ -180,6 +180,18 @@ it.for(["interval", "loop"])("after an undone read, the next tick goes on: %s", 
   expect(shop.stored("ada")).toEqual({ coins: 100, "saw 100": true });
 });
 
+it.for(KINDS)("a loop of a %s does not spin on writes that are dropped", async (kind) => {
+  await using shop = await Shop.open();
+  let rounds = 0;
+  await shop.begin(kind, async (storage) => {
+    storage.get("coins");
+    await shop.sleep(800);
+    while (storage.get("done") === undefined && ++rounds < 100) storage.set("done", true);
+  });
+  await shop.buy("throws");
+  expect(rounds).toBe(kind === "task" ? 3 : 2);
+});
+
 it("a stream that has read an undone write fails", async () => {
   await using shop = await Shop.open();
   const values = Array.fromAsync(shop.player.later()).catch(codeOf);

@@ -3,7 +3,7 @@ import { DiscoveryError, sleep } from "@rollcall/core";
 import { entities, rendezvous } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { codeOf } from "../../support/misbehaving-world.js";
-import { addMany, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../../support/stored-world.js";
+import { addMany, Box, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../../support/stored-world.js";
 
 class ReadOnlyWorld extends StoredWorld {
   isReadOnly = false;
@@ -194,4 +194,16 @@ it("a task whose writes are refused does not keep its node from leaving", async 
   const begunAt = world.clock.now();
   await world.clock.settle(system.shutdown());
   expect(world.clock.now() - begunAt).toBeLessThan(2_000);
+});
+
+it("a singleton whose timer writes stays readable, and restarts at most once a second", async () => {
+  await using world = new ReadOnlyWorld();
+  world.onActivate = (storage, { clock }) => clock.schedule(50, () => storage.set("tick", 1));
+  const system = await world.start();
+  const box = system.singleton.host("box", { actor: Box, store: world.wrap(world.storeOf(system)) }, "one", world);
+  await world.outcome(box.add());
+  world.isReadOnly = true;
+  await world.clock.advance(20_000);
+  expect(await world.outcome(box.add(0))).toBe(1);
+  expect(world.starts.length).toBeLessThanOrEqual(20);
 });
