@@ -93,8 +93,8 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.undoneRead,
     fault: "a task or a timer goes on after it has read a write that was undone",
-    file: `${STORAGE}/gate/one-draft.ts`,
-    edits: [["reader.undoneRead ??= { item, failure };", ""]],
+    file: `${STORAGE}/gate/output-gate.ts`,
+    edits: [["this.dependants?.undone(this.name);", ""]],
   },
   {
     invariant: GUARANTEES.durable,
