@@ -3,6 +3,7 @@ import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/stor
 import type { Attempts, Stored } from "../../kernel/index.js";
 import { costOf } from "../io/writer.js";
 import { copyOf, DraftMap } from "./draft-map.js";
+import type { Item } from "./one-draft.js";
 import { isAttempts, type ListHead } from "./section-forms.js";
 import { BACKGROUND_ALARM, Sections } from "./sections.js";
 import {
@@ -57,6 +58,8 @@ export class Contents {
   declare givenUpTasks: WeakSet<object> | undefined;
   /** @internal Set if further tasks have to wait for the next owner. */
   declare holdsTasks: boolean | undefined;
+  /** @internal What queries read, until the sealed contents change. */
+  declare private view: ContentsView | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
   readonly #alarms = new DraftMap<SetAlarm>();
@@ -146,12 +149,21 @@ export class Contents {
    * @param isDue false if the change can wait for another write
    */
   amended(isDue: boolean): void {
+    this.view &&= undefined;
     this.#areValuesChanged = true;
     if (isDue) this.isDeferred = false;
   }
 
   hasDraft(): boolean {
     return this.#values.before !== undefined || this.#alarms.before !== undefined;
+  }
+
+  /** @internal Whether the draft has changed an item. */
+  isDrafted([part, name]: Item): boolean {
+    if (part === "storage") return this.hasDraft();
+    if (part === "sends") return this.sections?.hasDraftedSend(name) === true;
+    const members = part === "list" ? this.sections?.lists : part === "value" ? this.#values : this.#alarms;
+    return members?.isDrafted(name) === true;
   }
 
   putValue(name: string, value: StoredValue | undefined): void {
@@ -193,6 +205,29 @@ export class Contents {
   }
 
   seal(): void {
+    this.#sealChanges();
+    this.#sealedBytes = this.bytes;
+    // Reset the number of migrations once the record is empty: what this program writes next has its own shape, and not
+    // the shape of a later program.
+    if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
+    if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
+  }
+
+  /** @internal Seals a change, and leaves the draft open. The change must touch no item of the draft. */
+  sealBeside(change: () => void): void {
+    const { bytes } = this;
+    const restorers = [this.#values.setAside(), this.#alarms.setAside(), ...(this.sections?.setAside() ?? [])];
+    try {
+      change();
+    } finally {
+      this.#sealChanges();
+      this.#sealedBytes += this.bytes - bytes;
+      for (const restore of restorers) restore();
+    }
+  }
+
+  #sealChanges(): void {
+    this.view &&= undefined;
     this.isDeferred = false;
     this.#areValuesChanged ||= this.#values.before !== undefined || this.sections?.hasDraft === true;
     this.sections?.seal();
@@ -202,11 +237,6 @@ export class Contents {
     }
     this.#values.seal();
     this.#alarms.seal();
-    this.#sealedBytes = this.bytes;
-    // Reset the number of migrations once the record is empty: what this program writes next has its own shape, and not
-    // the shape of a later program.
-    if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
-    if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
   /** About what the next write will cost, with the draft. */
@@ -218,8 +248,12 @@ export class Contents {
 
   /** @internal Copies only the maps, because their entries are replaced and never changed. */
   sealedView(): ContentsView {
-    const lists = copyOf(this.sections?.lists.sealed);
-    return { values: copyOf(this.#values.sealed), alarms: copyOf(this.#alarms.sealed), lists };
+    this.view ??= {
+      values: copyOf(this.#values.sealed),
+      alarms: copyOf(this.#alarms.sealed),
+      lists: copyOf(this.sections?.lists.sealed),
+    };
+    return this.view;
   }
 
   /** The sealed contents in the form of a record. */

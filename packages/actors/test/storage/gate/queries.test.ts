@@ -126,7 +126,7 @@ it("a query responds during a slow method, and sees its values, lists, alarms an
   expect(await settle(show.all())).toEqual([["seats"], ["log"], 200, true, false]);
 });
 
-it("a query sees neither the write in flight nor the write behind it", async () => {
+it("a query sees the writes of finished methods, and responds when they are confirmed", async () => {
   await using world = await setUp();
   const { settle } = world;
   const show = world.local.get("a");
@@ -136,9 +136,11 @@ it("a query sees neither the write in flight nor the write behind it", async () 
   await world.clock.advance(50);
   const afterSecond = show.sell(3).then(() => show.seats());
   await world.clock.advance(50);
-  expect(await settle(show.seats())).toBe(1);
+  const during = show.seats();
+  await world.clock.advance(1_000);
+  expect(await Promise.race([during, "waits"])).toBe("waits");
   world.store.recover();
-  expect(await settle(Promise.all([afterFirst, afterSecond]))).toEqual([2, 3]);
+  expect(await settle(Promise.all([afterFirst, afterSecond, during]))).toEqual([3, 3, 3]);
 });
 
 it("an asynchronous query reads one commit, and does not delay writes", async () => {
@@ -259,4 +261,31 @@ it("hung queries are limited until their callers give up, and a plain actor stop
   expect(codes).toEqual(["TIMED_OUT", "TIMED_OUT", "MAILBOX_FULL"]);
   await settle(Promise.all([desk.seats(1_000), desk.stop()]));
   expect(events).toEqual(["read", "stopped"]);
+});
+
+it("a stop waits for a query only until the node of its caller is down", async () => {
+  let hasStopped = false;
+  class Slow extends DistributedActor.with("end", { queries: ["hang"] }) {
+    hang(): Promise<void> {
+      return new Promise(() => {});
+    }
+
+    end(): void {
+      void this.context.stop();
+    }
+
+    override onStop(): void {
+      hasStopped = true;
+    }
+  }
+  await using world = new SimulatedCluster({ discovery: true });
+  const [owner, caller] = [await world.start(), await world.start()];
+  const slow = owner.singleton.host("slow", Slow);
+  await world.clock.advance(5_000);
+  void Promise.allSettled([caller.singleton.proxy("slow", Slow).hang()]);
+  await world.clock.advance(100);
+  await world.clock.settle(slow.end());
+  world.kill(caller);
+  await world.clock.advance(4_000);
+  expect(hasStopped).toBe(true);
 });

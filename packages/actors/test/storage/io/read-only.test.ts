@@ -3,7 +3,7 @@ import { DiscoveryError, sleep } from "@rollcall/core";
 import { entities, rendezvous } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { codeOf } from "../../support/misbehaving-world.js";
-import { addMany, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../../support/stored-world.js";
+import { addMany, Box, keysUpTo, type StoredNode, StoredWorld, storeOf } from "../../support/stored-world.js";
 
 class ReadOnlyWorld extends StoredWorld {
   isReadOnly = false;
@@ -26,6 +26,16 @@ class ReadOnlyWorld extends StoredWorld {
       },
     };
   };
+
+  /** Another node makes the calls. */
+  async singleton() {
+    const [system, caller] = [await this.start(), await this.start()];
+    await this.join([caller], system);
+    system.singleton.host("counter", { actor: Counter, store: this.wrap(this.storeOf(system)) }, "one", this);
+    const counter = caller.singleton.proxy("counter", Counter);
+    await this.outcome(counter.add());
+    return { counter };
+  }
 
   async counter() {
     const system = await this.start();
@@ -126,20 +136,20 @@ it("a refusal does not hide an earlier attempt that the store may have applied",
   expect(await world.outcome(box.add(0))).toBe("STORE_UNAVAILABLE");
 });
 
-it("an actor without a task outlasts a refused write, and shows that write only when it is stored", async () => {
+it("a refused write is dropped with the fields that hold it, and queries and methods still read", async () => {
   await using world = new ReadOnlyWorld();
   const { counter } = await world.counter();
   world.isReadOnly = true;
-  await expect(world.clock.settle(counter.add())).rejects.toThrow("may be stored or not");
-  await world.clock.advance(10_000);
-  const read = () => world.outcome(Promise.all([counter.cached().catch(codeOf), counter.stored("count")]));
-  expect(await read()).toEqual(["STORE_UNAVAILABLE", 1]);
+  const during = sleep(world.clock, 100).then(() => counter.stored("count"));
+  await expect(world.clock.settle(counter.add())).rejects.toThrow("they are not stored");
+  const read = () => world.outcome(Promise.all([counter.cached(), counter.stored("count")]));
+  expect([await world.outcome(during), await read()]).toEqual([1, [1, 1]]);
   world.isReadOnly = false;
   await world.clock.advance(1_000);
-  expect([await read(), world.counters]).toEqual([[2, 2], 1]);
+  expect([await read(), world.counters]).toEqual([[1, 1], 2]);
 });
 
-it("an actor without queries outlasts a refused write if no call needs its confirmed state", async () => {
+it("a refused write that its caller repeats after the outage counts once", async () => {
   await using world = new ReadOnlyWorld();
   const box = (await world.add()).boxes.get("one");
   await world.outcome(box.add());
@@ -148,36 +158,31 @@ it("an actor without queries outlasts a refused write if no call needs its confi
   await world.clock.advance(10_000);
   world.isReadOnly = false;
   await world.clock.advance(1_000);
-  expect([await world.outcome(box.add(0)), world.starts]).toEqual([2, ["one"]]);
+  expect(await world.outcome(box.add())).toBe(2);
 });
 
-it("an idle actor that keeps a refused write is passivated", async () => {
-  await using world = new ReadOnlyWorld({ idleMs: 10_000 });
-  const box = (await world.add()).boxes.get("one");
-  await world.outcome(box.add());
-  world.isReadOnly = true;
-  expect(await world.outcome(box.add())).toBe("NOT_CONFIRMED");
-  await world.clock.advance(30_000);
-  world.isReadOnly = false;
-  await world.clock.advance(1_000);
-  expect([await world.outcome(box.add(0)), world.starts]).toEqual([1, ["one", "one"]]);
-});
-
-it("a task and the queries of its key go on after a refused write", async () => {
-  await using world = new ReadOnlyWorld();
-  const { counter } = await world.counter();
-  await world.outcome(counter.work());
-  await world.clock.advance(500);
-  world.isReadOnly = true;
-  expect(await world.outcome(counter.add())).toBe("NOT_CONFIRMED");
-  expect(await world.outcome(counter.add())).toBe("STORE_UNAVAILABLE");
-  await world.clock.advance(10_000);
-  expect(await world.outcome(counter.stored("count"))).toBe(1);
-  world.isReadOnly = false;
-  await world.clock.advance(7_000);
-  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work"]]);
-  expect(await world.outcome(counter.cached())).toBe(2);
-});
+it.for(["counter", "singleton"] as const)(
+  "queries of a %s respond beside a task and calls whose writes are refused",
+  async (kind) => {
+    await using world = new ReadOnlyWorld();
+    const { counter } = await world[kind]();
+    await world.outcome(counter.work());
+    await world.clock.advance(500);
+    world.isReadOnly = true;
+    const reads = keysUpTo(300).map(async (_, at) => {
+      await sleep(world.clock, 100 * at);
+      if (at % 3 === 0) void counter.add().catch(codeOf);
+      return await counter.stored("count").catch(codeOf);
+    });
+    expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
+    await world.clock.advance(5_000);
+    expect(world.counters).toBeLessThan(150);
+    world.isReadOnly = false;
+    await world.clock.advance(60_000);
+    expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
+    expect(await world.outcome(counter.cached())).toBe(1);
+  },
+);
 
 it("a task whose writes are refused does not keep its node from leaving", async () => {
   await using world = new ReadOnlyWorld();
@@ -189,4 +194,16 @@ it("a task whose writes are refused does not keep its node from leaving", async 
   const begunAt = world.clock.now();
   await world.clock.settle(system.shutdown());
   expect(world.clock.now() - begunAt).toBeLessThan(2_000);
+});
+
+it("a singleton whose timer writes stays readable, and restarts at most once a second", async () => {
+  await using world = new ReadOnlyWorld();
+  world.onActivate = (storage, { clock }) => clock.schedule(50, () => storage.set("tick", 1));
+  const system = await world.start();
+  const box = system.singleton.host("box", { actor: Box, store: world.wrap(world.storeOf(system)) }, "one", world);
+  await world.outcome(box.add());
+  world.isReadOnly = true;
+  await world.clock.advance(20_000);
+  expect(await world.outcome(box.add(0))).toBe(1);
+  expect(world.starts.length).toBeLessThanOrEqual(20);
 });
