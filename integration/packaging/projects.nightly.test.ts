@@ -40,7 +40,7 @@ const nodes = inject("nodes");
 
 let project: Consumer;
 beforeAll(async () => {
-  // The module for NestJS needs an application, which nestjs.test.ts has.
+  // The module for NestJS needs an application, which nestjs.nightly.test.ts has.
   const packages = PACKED.filter(({ shortName }) => shortName !== "nestjs");
   project = await Consumer.installing(packages, { type: "commonjs", jest: NEST.jest }, TOOLS);
   mkdirSync(join(project.folder, "src"));
