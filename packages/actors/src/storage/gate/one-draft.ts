@@ -69,7 +69,8 @@ export class Dependants {
  * @returns whether the work begins afresh
  * @throws ActorError `NOT_CONFIRMED` if a run or callback repeats a write that was dropped
  */
-export function beginsAfresh({ onUndoneRead, undoneRead }: OutputScope, item: Item, isRead: boolean): boolean {
+export function beginsAfresh(work: OutputScope, item: Item, isRead: boolean): boolean {
+  const { onUndoneRead, undoneRead } = work;
   if (undoneRead === undefined) return false;
   const [name, isLeftBehind] = [describeItem(item), onUndoneRead === undefined];
   if (isRead) return isLeftBehind && name === undoneRead.item;
