@@ -3,7 +3,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { REPOSITORY } from "./workspace.ts";
 
 /** Short files that run a long series of cases. In a fresh clone, vitest takes the size of a file for its duration. */
-const LONG = /(conformance|variants|faults|incidents|linearizability|tutorial|readme|mutants|deployments|create-discovery)/;
+const LONG =
+  /(conformance|variants|faults|incidents|linearizability|tutorial|readme|mutants|deployments|create-discovery)/;
 
 /** Long files begin first, because they would otherwise run alone at the end. */
 export function compareTests(a: string, b: string): number {

@@ -4,7 +4,6 @@ import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { AddressRule } from "@rollcall/cluster";
 import type { Answer } from "dns-packet";
-import { WITHOUT_NIGHTLY_VARIABLE } from "../../../../scripts/lib/test-groups.ts";
 import type { Host } from "../../../harness/network/namespaces.ts";
 import { run } from "../../../harness/servers/run.ts";
 import type { Place } from "./place.ts";
@@ -214,7 +213,7 @@ function withBackend(name: string, network: string, address: string, rules: Layo
 }
 
 /** The pages that add settings to the program with a backend. Each needs a database server of its own. */
-const NIGHTLY = [
+const WITH_BACKEND = [
   withBackend("Docker Swarm", "overlay", "10.0.9.200/24", ["route", "only"]),
   withBackend("Nomad", "vpc", "10.0.1.200/24", ["setting"]),
   withBackend("machines with several networks", "lan", "10.0.0.200/24", ["route", "only"]),
@@ -223,5 +222,5 @@ const NIGHTLY = [
 export const LAYOUTS: readonly Layout[] = [
   ...WITHOUT_BACKEND,
   withBackend("ECS with awsvpc", "vpc", "10.0.1.200/24", ["route", "only"]),
-  ...(process.env[WITHOUT_NIGHTLY_VARIABLE] ? [] : NIGHTLY),
+  ...WITH_BACKEND,
 ];

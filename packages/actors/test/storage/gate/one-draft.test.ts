@@ -194,7 +194,7 @@ it.for(KINDS)("a loop of a %s does not spin on writes that are dropped", async (
 
 it("a stream that has read an undone write fails", async () => {
   await using shop = await Shop.open();
-  const values = Array.fromAsync(shop.player.later()).catch(codeOf);
+  const values = shop.player.later()[Symbol.asyncIterator]().next().catch(codeOf);
   await shop.clock.advance(50);
   await shop.buy("throws");
   expect(await shop.outcome(values)).toBe("NOT_CONFIRMED");
