@@ -72,8 +72,14 @@ export class InstanceLoader {
     shared.largest?.set(name, instance.contents.bytes);
     if (cell.hasEnded) instance.end();
     else alarms.loaded(instance);
-    if (!cell.hasEnded && instance.contents.sections !== undefined) instance.sectionTasks.loaded();
+    if (instance.contents.sections !== undefined) void this.#resumeSections(instance);
     return instance;
+  }
+
+  /** Waits while the store is read-only. A send or a sweep would write, and stop each instance as soon as it starts. */
+  async #resumeSections(instance: StoredInstance): Promise<void> {
+    if (instance.queue?.isReadOnly) await instance.queue.available();
+    if (!instance.cell.hasEnded && instance.failure === undefined) instance.sectionTasks.loaded();
   }
 
   /**

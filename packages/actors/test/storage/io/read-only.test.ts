@@ -207,3 +207,18 @@ it("a singleton whose timer writes stays readable, and restarts at most once a s
   expect(await world.outcome(box.add(0))).toBe(1);
   expect(world.starts.length).toBeLessThanOrEqual(20);
 });
+
+it("a stored send waits for the end of the outage, instead of stopping each new instance", async () => {
+  await using world = new ReadOnlyWorld();
+  const system = await world.start();
+  const box = system.singleton.host("box", { actor: Box, store: world.wrap(world.storeOf(system)) }, "one", world);
+  await world.run(box, (storage) => storage.send(box).add());
+  world.isReadOnly = true;
+  await world.clock.advance(20_000);
+  expect(await world.outcome(box.add(0))).toBe(0);
+  // The overdue alarm of the send is tried with each listing, which is every 5 s.
+  expect(world.starts.length).toBeLessThanOrEqual(5);
+  world.isReadOnly = false;
+  await world.clock.advance(10_000);
+  expect(await world.outcome(box.add(0))).toBe(1);
+});
