@@ -246,8 +246,8 @@ export const QUICK_FAMILIES: readonly Family[] = [
   ...["a", "a b"].map(restart),
 ];
 
-/** About a minute. */
-export const SLOW_FAMILIES: readonly Family[] = [
+/** Several minutes. */
+export const NIGHTLY_FAMILIES: readonly Family[] = [
   partition("a b", MANY_SPANS, 400),
   partition("a b@a", MANY_SPANS),
   partition("a b@a", MANY_SPANS, 400),
@@ -257,10 +257,7 @@ export const SLOW_FAMILIES: readonly Family[] = [
   twoOutages("a b@a"),
   ...["a b@a", "a b c"].map(restart),
   joinDuringPartition("a b"),
-];
 
-/** About two minutes. */
-export const NIGHTLY_FAMILIES: readonly Family[] = [
   partition("a b c", FEW_SPANS, 400),
   partition("a b@a c@a", FEW_SPANS),
   partition("a b c:older", FEW_SPANS),
@@ -268,4 +265,4 @@ export const NIGHTLY_FAMILIES: readonly Family[] = [
   joinDuringPartition("a b c"),
 ];
 
-export const FAMILIES = [...QUICK_FAMILIES, ...SLOW_FAMILIES, ...NIGHTLY_FAMILIES];
+export const FAMILIES = [...QUICK_FAMILIES, ...NIGHTLY_FAMILIES];
