@@ -106,7 +106,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: GUARANTEES.oneInstance,
     fault: "a throttled node notices a partition by its stretched clock",
     focus: "^\\d\\d nodes, leaseMajority.*long throttled partition",
-    file: "packages/swim/src/timing/deadline.ts",
+    file: "packages/swim/src/probing/deadline.ts",
     edits: [["ownsNothing?.()", "true"]],
   },
 ];

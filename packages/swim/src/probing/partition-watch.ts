@@ -2,7 +2,7 @@ import { KIND, NO_UPDATES, STATUS } from "../messages/message.js";
 import { type Context, listenTo, sendPing } from "../state/context.js";
 import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
-import { setDeadline } from "../timing/deadline.js";
+import { setDeadline } from "./deadline.js";
 import { noticeMs, type RollCall } from "./roll-call.js";
 
 /** From this score of local health on, the regular probes are too slow to notice a partition in time. */

@@ -5,8 +5,8 @@ import type { Member } from "../state/member.js";
 import type { MemberStates } from "../state/member-states.js";
 import { slowdown } from "../state/overload.js";
 import { drawNearby, isUnmet, meetingShare } from "../state/sparse-mesh.js";
-import { setDeadline } from "../timing/deadline.js";
 import { cancel, type Timer } from "../timing/timer-queue.js";
+import { setDeadline } from "./deadline.js";
 
 /** The round in a ping whose sender misses many members. No regular probe has it. */
 export const ROLL_CALL_ROUND = 0;

@@ -1,6 +1,6 @@
 import type { Context } from "../state/context.js";
 import { slowdown } from "../state/overload.js";
-import type { Timer } from "./timer-queue.js";
+import type { Timer } from "../timing/timer-queue.js";
 
 /** Timers run before sockets are read. So a deadline that is later than this waits one turn, in milliseconds. */
 const LATE_MS = 10;
