@@ -6,20 +6,7 @@ import { BUSY_KEYS, KEYS, QUIET_KEYS } from "./program/keys.ts";
 import type { LedgersProgram } from "./program/ledgers-program.ts";
 import { GUARANTEES } from "./rules.ts";
 import type { StoreConnections } from "./store-connections.ts";
-
-export const STEADY_FAULTS = [
-  "long partition",
-  "long throttled partition",
-  "one node loses the store",
-  "outage",
-  "second cluster",
-  "pause of an isolated node",
-  "failing readiness check",
-  "takeover during a renewal",
-  "takeover during a method",
-] as const;
-
-export type SteadyFault = (typeof STEADY_FAULTS)[number];
+import type { SteadyFault } from "./stored-plan.ts";
 
 type Side = readonly MisbehavingNode[];
 

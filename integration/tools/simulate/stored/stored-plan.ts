@@ -1,7 +1,20 @@
 import { seededRandom } from "@rollcall/testkit";
 import { between, pick, type Strategy } from "../misbehaving/plan.ts";
-import { STEADY_FAULTS, type SteadyFault } from "./steady-faults.ts";
 import { describeStep, EVENTS, STORE_FAULTS, type Step, type StepsPlan } from "./stored-steps.ts";
+
+const STEADY_FAULTS = [
+  "long partition",
+  "long throttled partition",
+  "one node loses the store",
+  "outage",
+  "second cluster",
+  "pause of an isolated node",
+  "failing readiness check",
+  "takeover during a renewal",
+  "takeover during a method",
+] as const;
+
+export type SteadyFault = (typeof STEADY_FAULTS)[number];
 
 export interface StoredPlan extends StepsPlan {
   /** Comes before the steps. */

@@ -1,6 +1,6 @@
 import type { MisbehavingWorld } from "../../misbehaving/misbehaving-world.ts";
 import { keepsOneSide } from "../../misbehaving/plan.ts";
-import type { SteadyFault } from "../steady-faults.ts";
+import type { SteadyFault } from "../stored-plan.ts";
 import type { Step, StoreFault } from "../stored-steps.ts";
 
 /** The faults in which running members may not reach each other. */
