@@ -132,9 +132,10 @@ export class SingletonHost {
     return this.state.isCordoned;
   }
 
-  /** The fault for which this node leaves the instance to other hosts, as part of a sentence. */
+  /** The fault for which this node gives the instance up, as part of a sentence. */
   get fault(): string | undefined {
     if (this.isCordoned) return "its node cannot use the store";
+    if (this.shard.machine.hasToEnd) return "another node may run it, too";
     if (this.state.fault === "version") return "a run has failed in this version of the program";
     return this.state.isUnproven ? "its node has never been ready" : undefined;
   }
