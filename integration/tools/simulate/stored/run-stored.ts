@@ -62,7 +62,7 @@ async function play({ check, nodes, seed }: Task, onTrace?: (line: string) => vo
   program.begin();
   await clock.advance(3_000);
   conditions.begins(plan.steady);
-  await new SteadyFaults(store, connections, program).perform(plan.steady);
+  await new SteadyFaults(store, connections, program, plan.idleMs).perform(plan.steady);
   if (!(await recovers())) return played();
   conditions.recovered();
 

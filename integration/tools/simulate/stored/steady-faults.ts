@@ -2,7 +2,7 @@ import type { SimulatedStore } from "@rollcall/testkit";
 import type { MisbehavingNode, MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { between, keepsOneSide, pick } from "../misbehaving/plan.ts";
 import { ADD, READ, type Request } from "./program/caller.ts";
-import { BUSY_KEYS, KEYS, QUIET_KEYS } from "./program/keys.ts";
+import { BUSY_KEYS, KEYS, QUIET_KEYS, SINGLETON } from "./program/keys.ts";
 import type { LedgersProgram } from "./program/ledgers-program.ts";
 import { GUARANTEES } from "./rules.ts";
 import type { StoreConnections } from "./store-connections.ts";
@@ -16,11 +16,13 @@ const DECISION_MS = 90_000;
 /** One fault at a time in a healthy cluster, for the promises of what goes on meanwhile. */
 export class SteadyFaults {
   readonly #world: MisbehavingWorld;
+  readonly #idleMs: number;
   readonly #store: SimulatedStore;
   readonly #connections: StoreConnections;
   readonly #program: LedgersProgram;
 
-  constructor(store: SimulatedStore, connections: StoreConnections, program: LedgersProgram) {
+  constructor(store: SimulatedStore, connections: StoreConnections, program: LedgersProgram, idleMs: number) {
+    this.#idleMs = idleMs;
     this.#world = program.scene.world;
     this.#store = store;
     this.#connections = connections;
@@ -192,7 +194,10 @@ export class SteadyFaults {
     const [one, other] = await this.#confirmedOn(sides, ADD);
     for (const key of KEYS) {
       const count = Number(one?.has(key)) + Number(other?.has(key));
-      if (count !== 1) this.#world.violate(GUARANTEES.oneWriter, `${count} sides write ${key}`);
+      // A node whose entities have all been passivated ends its tenure, and the other side may take their keys.
+      const mayChangeSides = key !== SINGLETON && this.#idleMs < DECISION_MS;
+      if (count === 0 || (count === 2 && !mayChangeSides))
+        this.#world.violate(GUARANTEES.oneWriter, `${count} sides write ${key}`);
     }
   }
 
