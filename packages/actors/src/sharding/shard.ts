@@ -239,14 +239,13 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
   }
 
   /** After a refused write, a singleton goes on from its open record, as an entity does. A new claim would close it. */
-  #restartAfter({ cell, name, stored }: Activation): void {
+  #restartAfter({ name, stored }: Activation): void {
     const start = () => {
       if (this.machine.phase === "active" && this.residents.size === 0) this.#startSingle(name);
     };
     const isReadable = stored?.confirmed !== undefined && !stored.alarms.isStarting;
     if (!isReadable || this.machine.phase !== "active" || this.move.isPending) this.#restartLater();
-    else if (cell.handled > 0) start();
-    // A timer that writes would otherwise restart the instance without a pause.
+    // Pause as for any restart. A call that is on its way would otherwise overtake the calls that were just refused.
     else this.host.later(RESTART_AFTER_MS, start);
   }
 

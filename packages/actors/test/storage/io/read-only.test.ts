@@ -161,28 +161,33 @@ it("a refused write that its caller repeats after the outage counts once", async
   expect(await world.outcome(box.add())).toBe(2);
 });
 
-it.for(["counter", "singleton"] as const)(
-  "queries of a %s respond beside a task and calls whose writes are refused",
-  async (kind) => {
-    await using world = new ReadOnlyWorld();
-    const { counter } = await world[kind]();
-    await world.outcome(counter.work());
-    await world.clock.advance(500);
-    world.isReadOnly = true;
-    const reads = keysUpTo(300).map(async (_, at) => {
-      await sleep(world.clock, 100 * at);
-      if (at % 3 === 0) void counter.add().catch(codeOf);
-      return await counter.stored("count").catch(codeOf);
-    });
-    expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
-    await world.clock.advance(5_000);
-    expect(world.counters).toBeLessThan(150);
-    world.isReadOnly = false;
-    await world.clock.advance(60_000);
-    expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
-    expect(await world.outcome(counter.cached())).toBe(1);
-  },
-);
+it("queries respond beside a task and calls whose writes are refused", async () => {
+  await using world = new ReadOnlyWorld();
+  const { counter } = await world.counter();
+  await world.outcome(counter.work());
+  await world.clock.advance(500);
+  world.isReadOnly = true;
+  const reads = keysUpTo(300).map(async (_, at) => {
+    await sleep(world.clock, 100 * at);
+    if (at % 3 === 0) void counter.add().catch(codeOf);
+    return await counter.stored("count").catch(codeOf);
+  });
+  expect(new Set(await world.outcome(Promise.all(reads)))).toEqual(new Set([1]));
+  await world.clock.advance(5_000);
+  expect(world.counters).toBeLessThan(150);
+  world.isReadOnly = false;
+  await world.clock.advance(60_000);
+  expect([await world.outcome(counter.stored("step")), world.starts]).toEqual([20, ["work", "work"]]);
+  expect(await world.outcome(counter.cached())).toBe(1);
+});
+
+it("a query of a singleton that waits for a refused write runs on the next instance", async () => {
+  await using world = new ReadOnlyWorld();
+  const { counter } = await world.singleton();
+  world.isReadOnly = true;
+  const calls = [counter.add(), sleep(world.clock, 2_000).then(() => counter.stored("count"))];
+  expect(await world.outcome(Promise.all(calls.map((call) => call.catch(codeOf))))).toEqual(["NOT_CONFIRMED", 1]);
+});
 
 it("a task whose writes are refused does not keep its node from leaving", async () => {
   await using world = new ReadOnlyWorld();
