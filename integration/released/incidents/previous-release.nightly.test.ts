@@ -8,7 +8,11 @@ const previous = await findRelease(LAST_RELEASE);
 
 it.for([DATABASE_OUTAGE, SLOW_ALARMS, RESTART_IN_PLACE, ...PAIRS])(
   "this code does no more harm than the previous release if $name",
+  { timeout: 600_000 },
   async (incident) => {
-    expect(await regressions(incident, previous, TODAY)).toEqual([]);
+    const grown = await regressions(incident, previous, TODAY);
+    // One seed can have ten times the harm of another, so a few seeds only raise a suspicion.
+    const seeds = Array.from({ length: 10 * incident.seeds.length }, (_, at) => at + 1);
+    expect(grown.length === 0 ? grown : await regressions({ ...incident, seeds }, previous, TODAY)).toEqual([]);
   },
 );

@@ -114,6 +114,8 @@ export function hostWallets(
     }
   }
   const wallets = entities(system).host(type, { actor: Wallet, store, ...options });
-  const once = (key: string, idempotencyKey: string) => withOptions(wallets.get(key), { idempotencyKey });
+  // A thousand of these calls to one key must not depend on the speed of the machine.
+  const once = (key: string, idempotencyKey: string) =>
+    withOptions(wallets.get(key), { idempotencyKey, timeoutMs: 60_000 });
   return { system, wallets, once, proxy: (other: string) => entities(system).proxy(other, Wallet) };
 }
