@@ -2,8 +2,9 @@ import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { clusterMetrics, type KeysReport, type NodesReport } from "@rollcall/management";
+import { seededRandom } from "@rollcall/testkit";
 import { Registry } from "prom-client";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { FrequentNames } from "../../src/calls/frequent-names.js";
 import { findAll } from "../../src/findings/find-all.js";
 import { parseMetrics } from "../metrics/support/parse-metrics.js";
@@ -211,6 +212,9 @@ describe("an alarm", () => {
 
 describe("GET /keys", () => {
   it("finds the keys that stand out among 20,000, on any node, and forgets their calls", async () => {
+    // Busy keys are found in a random sample of the calls.
+    const random = vi.spyOn(Math, "random").mockImplementation(seededRandom(1));
+    onTestFinished(() => random.mockRestore());
     await using play = await theatre();
     const { all, shows, world } = play;
     await all([shows.get("大きい").write(50_000), shows.get("shrunk").write(90_000), shows.get("slow").wait(900)]);
