@@ -31,7 +31,7 @@ export function noticeMs({ probeIntervalMs, probesAtOnce }: SwimOptions): number
 
 interface Question {
   readonly sequence: number;
-  /** When the member was first asked. An overloaded node keeps that across pauses, which would restart the wait for ever. */
+  /** When the member was first asked. It is kept across pauses, which would otherwise restart the wait for ever. */
   askedAt: number;
   /** Until when an ack shows that the member is present, by the clock: {@link noticeMs} after the first ping. */
   readonly provesUntil: number;
@@ -120,7 +120,7 @@ export class RollCall {
       if (open !== undefined) open.earlier = [];
       this.#open.delete(member);
       const question = this.#ask(member, undefined);
-      if (open?.isHeard() === false && this.#context.isOverloaded?.()) question.askedAt = open.askedAt;
+      if (open?.isHeard() === false) question.askedAt = open.askedAt;
       question.needsAck = true;
       question.isExcused = open?.isExcused === true;
       question.earlier = earlier.filter((each) => !isOver(each));
