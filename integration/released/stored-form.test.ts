@@ -7,7 +7,7 @@ import type * as Schedule from "@rollcall/schedule";
 import { describe, it, vi } from "vitest";
 import { IN_TIME_MS } from "../harness/timeouts.ts";
 import { FOURTH_RELEASE, releasesSince, SEVENTH_RELEASE, SIXTH_RELEASE } from "./releases.ts";
-import { DATABASES, startOnDatabase } from "./support/databases.ts";
+import { backendOf, DATABASES, startOnDatabase } from "./support/databases.ts";
 import { load } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
@@ -15,6 +15,7 @@ const KEY = "Zoë/1";
 const WORKERS = ["Ada/0", "Zoë/1", "Zoë/2"];
 const TASKS = ["März/0", "März/1", "März/2"];
 const VALUE = { at: new Date(1e12), big: 2n ** 70n, tags: new Set(["ü"]), prices: new Map([[1, 0.5]]) };
+const errorOf = (turn: number) => `no paper in turn ${turn}`;
 
 /** What a release stores beside values and alarms. */
 interface Features {
@@ -59,6 +60,7 @@ async function takeTurn(packages: Packages, adapter: string, options: object, tu
   const keys: string[] = [];
   for await (const key of diaries.keys()) keys.push(key);
   const work = withWork && (await Promise.all([addWorker(packages, system, turn), runJob(packages, system, turn)]));
+  if (withWork) await resultStored(adapter, options, turn);
   const tasks = withTasks && (await passTaskOn(packages, system, turn));
   return { keys, tasks, work, ...(await diaries.get(KEY).write()) };
 }
@@ -119,7 +121,7 @@ async function passTaskOn(packages: Packages, system: ClusterSystem, turn: numbe
 /** Lets a job fail once. Its own time is months away. @returns the failures in a row, which its record counts */
 async function runJob(packages: Packages, system: ClusterSystem, turn: number) {
   const { schedule } = load<typeof Schedule>(packages, "@rollcall/schedule");
-  const error = `no paper in turn ${turn}`;
+  const error = errorOf(turn);
   const month = ((new Date().getUTCMonth() + 6) % 12) + 1;
   const job = schedule(system, "print", `0 0 1 ${month} *`, () => Promise.reject(new Error(error)), { store: true });
   await job.runNow();
@@ -127,6 +129,13 @@ async function runJob(packages: Packages, system: ClusterSystem, turn: number) {
   const result = () => jobs()?.[0]?.lastResult;
   await vi.waitUntil(() => result()?.error?.includes(error), IN_TIME_MS);
   return { failures: result()?.failures };
+}
+
+/** A node that stops waits only 2 s for the result of a job to be stored, and a busy database can take longer. */
+async function resultStored(adapter: string, options: object, turn: number): Promise<void> {
+  await using backend = backendOf(TODAY, adapter, options).open({ system: "orders", isClient: true });
+  const stored = () => backend.store?.peek?.([{ collection: "orders/job", key: "print" }]);
+  await vi.waitUntil(async () => (await stored())?.[0]?.includes(errorOf(turn)), IN_TIME_MS);
 }
 
 for (const commit of releasesSince(FOURTH_RELEASE)) {
