@@ -26,9 +26,9 @@ function singletonIn({ clock }: Simulation) {
   return { starts, stops, hostOn: (system: ClusterSystem) => void system.singleton.host("owned", Owned) };
 }
 
-/** Blocks a process again and again for 30 s. */
+/** Blocks a process again and again for 60 s. */
 function throttle(world: Simulation, system: ClusterSystem, blockMs: number, gapMs = 100): void {
-  for (let at = blockMs * world.random(); at < 30_000; at += blockMs + gapMs * (0.5 + world.random())) {
+  for (let at = blockMs * world.random(); at < 60_000; at += blockMs + gapMs * (0.5 + world.random())) {
     world.clock.schedule(at, () => void (world.isRunning(system) && world.pause(system, blockMs)));
   }
 }
@@ -77,6 +77,18 @@ describe("throttled nodes", () => {
       }
     },
   );
+
+  it("a throttled node that is cut off goes down by itself", async () => {
+    await using world = WORLDS.keepMajority();
+    const [owner] = await formed(world, 4);
+    const { hostOn, starts } = singletonIn(world);
+    hostOn(owner);
+    await world.clock.until(() => starts.length === 1);
+    throttle(world, owner, 300, 300);
+    cutOff(world, [owner]);
+    await world.clock.advance(59_000);
+    expect(world.isRunning(owner)).toBe(false);
+  });
 
   it("throttled nodes that reach each other are not suspended", async () => {
     await using world = WORLDS.leaseMajority();
