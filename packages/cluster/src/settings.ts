@@ -16,11 +16,14 @@ export interface ClusterSettings extends MembershipSettings {
     /**
      * Host name or IP address at which other nodes reach this node. With `auto`, the node chooses one of this machine's
      * addresses. `{ subnet }`, `{ interface }` and `{ family }` limit that choice. You can also give a subnet as a
-     * string, such as `10.0.0.0/16`. Default `127.0.0.1`.
+     * string, such as `10.0.0.0/16`. Default `127.0.0.1` (with a backend: automatic, except with SQLite).
      */
     get host(): string;
     set host(value: string | HostChoice);
-    /** Port at which other nodes reach this node, also as a string of digits. 0 takes any free port. Default 7337. */
+    /**
+     * Port at which other nodes reach this node, also as a string of digits. 0 takes any free port.
+     * Default 7337 (with a backend: a free port if 7337 is in use).
+     */
     get port(): number;
     set port(value: number | string);
     /** Address to listen on if it differs from `host`, such as `0.0.0.0` or `::` in a container. Default: `host`. */
@@ -30,7 +33,7 @@ export interface ClusterSettings extends MembershipSettings {
     set bindPort(value: number | string | undefined);
     /**
      * How long a node that chooses its own `host` waits for the network, or for a listing that shows which address to
-     * use. Default 15,000.
+     * use. Default 15,000 (with a backend: only 2 s if its server is on this machine).
      */
     hostTimeoutMs?: number | undefined;
     /**
@@ -120,7 +123,7 @@ export interface ClusterSettings extends MembershipSettings {
    * Allows the node to listen beyond this machine although neither `secret` nor `tls` restricts access. Otherwise such
    * a node fails to start with `INSECURE`. The setting also turns off the secret that a backend with a store generates.
    * If a backend generates no secret and chooses `node.host`, it sets `insecure`, unless your program assigns `secret`
-   * or `insecure`. Default `false`.
+   * or `insecure`. Default `false` (with a backend: as described).
    */
   insecure: boolean;
   /**

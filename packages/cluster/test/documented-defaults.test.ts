@@ -37,9 +37,14 @@ function placeOf(settings: object, path: string): [object, string] {
   return second === undefined ? [settings, first] : [Reflect.get(settings, first), second];
 }
 
-const DEFAULTS = documented().flatMap(([path, cell]) =>
-  IN_WORDS.includes(path) ? [] : { path, value: written(cell) },
-);
+function defaults(backend: boolean): { path: string; value: unknown }[] {
+  return documented().flatMap(([path, cell]) => {
+    const other = backend ? /\(with a backend: (.+)\)/.exec(cell)?.[1] : undefined;
+    return IN_WORDS.includes(path) ? [] : { path, value: written(other ?? cell) };
+  });
+}
+
+const DEFAULTS = defaults(false);
 
 it("the reference gives the value that each setting has by default", () => {
   const settings = { ...defaultSettings(), withoutRegistry: "auto" };
@@ -52,15 +57,15 @@ it("the reference gives the value that each setting has by default", () => {
 });
 
 it.each([
-  { what: "without a backend", backend: false, chosen: [] as string[] },
-  { what: "with a backend", backend: true, chosen: ["leadership.minimumMembers", "node.hostTimeoutMs", "insecure"] },
-])("a program that writes out the documented defaults changes no setting $what", async ({ backend, chosen }) => {
-  const copied = DEFAULTS.filter(({ path, value }) => value !== undefined && ![...SIMULATED, ...chosen].includes(path));
-  async function effective(defaults: typeof DEFAULTS): Promise<unknown> {
+  { what: "without a backend", backend: false },
+  { what: "with a backend", backend: true },
+])("a program that writes out the documented defaults changes no setting $what", async ({ backend }) => {
+  const copied = defaults(backend).filter(({ path, value }) => value !== undefined && !SIMULATED.includes(path));
+  async function effective(given: typeof DEFAULTS): Promise<unknown> {
     let used = {};
     const configure = (settings: rollcall.ClusterSettings) => {
       used = settings;
-      for (const { path, value } of defaults) Reflect.set(...placeOf(settings, path), value);
+      for (const { path, value } of given) Reflect.set(...placeOf(settings, path), value);
     };
     await using world = new Simulation({ backend, configure });
     const { cluster } = await world.start();
@@ -68,7 +73,8 @@ it.each([
       path,
       JSON.stringify(Reflect.get(...placeOf(used, path)) ?? value),
     ]);
-    return { ...Object.fromEntries(values), filled: cluster.explain().backend?.settings };
+    const filled = cluster.explain().backend?.settings.filter((name) => !copied.some(({ path }) => path === name));
+    return { ...Object.fromEntries(values), filled };
   }
   expect(await effective(copied)).toEqual(await effective([]));
 });

@@ -65,8 +65,8 @@ export interface MembershipSettings {
   /** When a cluster has a leader. */
   leadership: {
     /**
-     * Below this number of reachable members, no new leader is elected, and so no joining member becomes up. A backend
-     * lowers the default to 1. Default 2.
+     * Below this number of reachable members, no new leader is elected, and so no joining member becomes up.
+     * Default 2 (with a backend: 1).
      */
     minimumMembers: number;
     /** Whether a cluster that was up keeps a leader below `minimumMembers`. Default `true`. */
@@ -92,7 +92,7 @@ export interface MembershipSettings {
   /**
    * How failures are detected: one of `SWIM_PRESETS`, or numbers of your own. A backend raises `suspicionMinMs` to 11,000
    * and `suspicionMaxMs` to 15,000, unless you assign this group, or change one of the two or `probeIntervalMs`.
-   * Default: `{ ...SWIM_PRESETS.lan }`.
+   * Default: `{ ...SWIM_PRESETS.lan }` (with a backend: as described).
    */
   failureDetector: SwimOptions;
   /**
