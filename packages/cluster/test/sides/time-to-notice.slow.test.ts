@@ -78,15 +78,16 @@ describe("throttled nodes", () => {
     },
   );
 
-  it("a throttled node that is cut off goes down by itself", async () => {
+  it.each([100, 150, 200, 250, 300])("a node that is cut off goes down with %i ms between its blocks", async (gapMs) => {
     await using world = WORLDS.keepMajority();
     const [owner] = await formed(world, 4);
     const { hostOn, starts } = singletonIn(world);
     hostOn(owner);
     await world.clock.until(() => starts.length === 1);
-    throttle(world, owner, 300, 300);
+    throttle(world, owner, 300, gapMs);
+    await world.clock.advance(5_000);
     cutOff(world, [owner]);
-    await world.clock.advance(59_000);
+    await world.clock.advance(54_000);
     expect(world.isRunning(owner)).toBe(false);
   });
 

@@ -12,6 +12,7 @@ const PACE_MS = 5_000;
  * The time during which this process could receive messages. While its event loop is blocked or the process is
  * stopped, answers wait unread in its sockets. That time must not count against other members, so protocol time
  * stands still during a stall. Timers run before sockets are read, so it also stands still for `listenMs` afterwards.
+ * That postpones each timer at most twice. If stalls follow each other closely, the timer would otherwise never run.
  */
 export class ProtocolTime {
   readonly #options: ProtocolTimeOptions;
@@ -19,6 +20,8 @@ export class ProtocolTime {
   #clockNow: number;
   #stalledMs = 0;
   #pace = 1;
+  /** The protocol time of the last timer that has waited for the sockets, and how often it has. */
+  #postponed = { dueAt: Number.NEGATIVE_INFINITY, times: 0 };
 
   constructor(now: number, options: ProtocolTimeOptions) {
     this.#now = this.#clockNow = now;
@@ -51,10 +54,12 @@ export class ProtocolTime {
     this.#clockNow = clockNow;
     const lateMs = clockNow - this.onClock(dueAt);
     const stalled = lateMs > this.#options.stallThresholdMs;
-    if (stalled) this.#stalledMs += lateMs + this.#options.listenMs;
+    if (stalled && dueAt > this.#postponed.dueAt) this.#postponed = { dueAt, times: 0 };
+    const listens = stalled && ++this.#postponed.times <= 2;
+    if (stalled) this.#stalledMs += lateMs + (listens ? this.#options.listenMs : 0);
     this.#now = Math.max(this.#now, clockNow - this.#stalledMs);
     // Otherwise a rounding error could make the caller wake this node at the same time for ever.
-    if (!stalled && lateMs >= 0) this.#now = Math.max(this.#now, dueAt);
+    if (!listens && lateMs >= 0) this.#now = Math.max(this.#now, dueAt);
     this.#pace = (this.#pace * PACE_MS + (this.#now - before)) / (PACE_MS + passedMs);
     return stalled ? lateMs : 0;
   }
