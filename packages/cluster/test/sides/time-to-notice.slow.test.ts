@@ -26,9 +26,9 @@ function singletonIn({ clock }: Simulation) {
   return { starts, stops, hostOn: (system: ClusterSystem) => void system.singleton.host("owned", Owned) };
 }
 
-/** Blocks a process again and again for 60 s. */
+/** Blocks a process again and again for two minutes. */
 function throttle(world: Simulation, system: ClusterSystem, blockMs: number, gapMs = 100): void {
-  for (let at = blockMs * world.random(); at < 60_000; at += blockMs + gapMs * (0.5 + world.random())) {
+  for (let at = blockMs * world.random(); at < 120_000; at += blockMs + gapMs * (0.5 + world.random())) {
     world.clock.schedule(at, () => void (world.isRunning(system) && world.pause(system, blockMs)));
   }
 }
@@ -78,18 +78,21 @@ describe("throttled nodes", () => {
     },
   );
 
-  it.each([100, 150, 200, 250, 300])("a node that is cut off goes down with %i ms between its blocks", async (gapMs) => {
-    await using world = WORLDS.keepMajority();
-    const [owner] = await formed(world, 4);
-    const { hostOn, starts } = singletonIn(world);
-    hostOn(owner);
-    await world.clock.until(() => starts.length === 1);
-    throttle(world, owner, 300, gapMs);
-    await world.clock.advance(5_000);
-    cutOff(world, [owner]);
-    await world.clock.advance(54_000);
-    expect(world.isRunning(owner)).toBe(false);
-  });
+  it.each([20, 100, 150, 200, 250, 300])(
+    "a node that is cut off goes down with %i ms between its blocks",
+    async (gapMs) => {
+      await using world = WORLDS.keepMajority();
+      const [owner] = await formed(world, 4);
+      const { hostOn, starts } = singletonIn(world);
+      hostOn(owner);
+      await world.clock.until(() => starts.length === 1);
+      throttle(world, owner, 300, gapMs);
+      await world.clock.advance(5_000);
+      cutOff(world, [owner]);
+      await world.clock.advance(110_000);
+      expect(world.isRunning(owner)).toBe(false);
+    },
+  );
 
   it("throttled nodes that reach each other are not suspended", async () => {
     await using world = WORLDS.leaseMajority();

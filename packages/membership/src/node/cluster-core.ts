@@ -91,6 +91,7 @@ export class ClusterCore {
   readonly #pauses = new PauseDetector(STALL_MS);
   readonly #pending: ClusterChange[] = [];
   #settling = false;
+  #stalledUntil = -Infinity;
   #stopped = false;
   /** When the members or the listing changed last. */
   #changedAt: number;
@@ -340,8 +341,13 @@ export class ClusterCore {
   }
 
   #discountStall(dueAt = this.#timer.at): void {
-    const stalledMs = this.#pauses.check(this.#context.clock.now(), dueAt);
-    if (stalledMs > 0) this.downing.stalled(stalledMs + LISTEN_MS);
+    const now = this.#context.clock.now();
+    const stalledMs = this.#pauses.check(now, dueAt);
+    if (stalledMs === 0) return;
+    // Part of the time between two stalls has to count. Otherwise a starved node that is cut off would never go down.
+    const ranMs = Math.max(0, now - stalledMs - this.#stalledUntil);
+    this.#stalledUntil = now;
+    this.downing.stalled(stalledMs + Math.min(LISTEN_MS, ranMs / 4));
   }
 
   #nextAt(): number {
