@@ -89,6 +89,7 @@ export class IdleEntities {
   #passivateIfIdle(activation: Activation): void {
     const handled = activation.isIdle ? activation.cell.handled : -1;
     if (handled < 0 || handled !== activation.handled) activation.noteUse(this.#check, handled);
-    else if (this.#check - activation.seenAt >= CHECKS) activation.passivate();
+    // A send whose attempts take longer than `idleMs` would otherwise never arrive.
+    else if (this.#check - activation.seenAt >= CHECKS && !activation.stored?.isRepeatingSend) activation.passivate();
   }
 }

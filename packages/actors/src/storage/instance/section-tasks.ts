@@ -69,6 +69,11 @@ export class SectionTasks {
     return once.closes === null ? this.#receiver.ticket() : this.#receiver.close(once.closes);
   }
 
+  /** @internal */
+  get isRepeatingSend(): boolean {
+    return this.#attempts.isRepeating;
+  }
+
   holdsCalls(): boolean {
     return this.#pager.holdsCalls();
   }

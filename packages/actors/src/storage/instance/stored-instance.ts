@@ -129,6 +129,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.#type.sectionRules.hungTasks;
   }
 
+  /** @internal Whether a second or later attempt of a send is under way. */
+  get isRepeatingSend(): boolean {
+    return this.#sectionTasks?.isRepeatingSend === true;
+  }
+
   /** @internal Whether `onTask` is in progress. */
   get hasTasks(): boolean {
     return Boolean(this.contents.runningTasks?.size);

@@ -63,6 +63,10 @@ export class SendAttempts {
     this.#rules = rules;
   }
 
+  get isRepeating(): boolean {
+    return this.#running.size > 0;
+  }
+
   /** Remembers the sends that were loaded with the record, whose first attempt may have been interrupted. */
   loaded(): void {
     for (const send of this.#sends()) this.#loaded.add(send);

@@ -38,6 +38,15 @@ describe("a send", () => {
     },
   );
 
+  it("ends although each attempt takes longer than the sender may be idle", async () => {
+    await using world = new StoredWorld({ idleMs: 400 });
+    const { boxes } = await world.add();
+    world.onActivate = (_, { clock, key }) => sleep(clock, key === "b" ? 2_000 : 0);
+    await world.run(boxes.get("a"), (storage) => void storage.send(boxes.get("b")).add());
+    await world.clock.advance(120_000);
+    expect(world.stored("b")).toEqual({ count: 1 });
+  });
+
   it("is undone with its call, and outlasts clear()", async () => {
     await using world = new StoredWorld();
     const { boxes } = await world.add();
