@@ -207,8 +207,14 @@ export class MisbehavingWorld {
     this.#onTrace?.(`${this.now.toFixed(1).padStart(9)}  ${what}`);
   }
 
-  #restartLater({ host }: MisbehavingNode): void {
-    this.cluster.clock.schedule(between(this.random, 500, 5_000), () => void this.start(host));
+  /** Keeps a condition of "one side": too few nodes restart beside a running cluster to pass the formation guard. */
+  #restartLater(node: MisbehavingNode): void {
+    this.cluster.clock.schedule(between(this.random, 500, 5_000), () => {
+      const statuses = this.running.map(({ system: { cluster } }) => cluster.membership.get(cluster.self.id)?.status);
+      const mayForm = statuses.filter((status) => status === "joining").length >= Math.floor(this.plan.size / 2);
+      if (this.plan.strategy === "keepMajority" && mayForm && statuses.includes("up")) this.#restartLater(node);
+      else void this.start(node.host);
+    });
   }
 }
 
