@@ -117,6 +117,7 @@ export class ActorRuntime extends ActorServices {
   readonly #outgoing = new OutgoingTotals();
   /** @internal */
   readonly shared: NodeServices;
+  #nextCatchUp: Promise<void> | undefined;
   #drain: Drain | undefined;
   /** `leaving`: calls from other nodes are refused. `stopped`: all calls are. */
   #state: "running" | "leaving" | "stopped" = "running";
@@ -240,7 +241,12 @@ export class ActorRuntime extends ActorServices {
 
   /** @internal */
   protected catchUp(): Promise<void> {
-    return this.receptionist.caughtUp(HOST_PATIENCE_MS);
+    // All types that ask together share one comparison, and so advertise in one message afterwards.
+    this.#nextCatchUp ??= Promise.resolve().then(() => {
+      this.#nextCatchUp = undefined;
+      return this.receptionist.caughtUp(HOST_PATIENCE_MS);
+    });
+    return this.#nextCatchUp;
   }
 
   /** @internal */

@@ -1,10 +1,12 @@
 import type { RecordId, Store, StoredRecord } from "@rollcall/core/store";
-import type { ActorRuntimeContext, StoreExplanation } from "../../kernel/index.js";
+import type { ActorRuntimeContext, ActorServices, StoreExplanation } from "../../kernel/index.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { StoreQueue } from "../io/store-queue.js";
 import { AbsentTenures } from "./absent-tenures.js";
 import { EarlyLoads } from "./early-loads.js";
-import { StoreAgreement, type StoreAgreementContext } from "./identity/store-agreement.js";
+import type { IdentityProbes } from "./identity/identity-probes.js";
+import { StoreAgreement } from "./identity/store-agreement.js";
+import { StoreProofs } from "./identity/store-proofs.js";
 import type { LockHandover } from "./lock-handover.js";
 import { RENEW_MS } from "./one-writer.js";
 import { OtherTenures } from "./other-tenures.js";
@@ -41,7 +43,9 @@ export interface SessionWitnesses {
   begin(): void;
 }
 
-export interface StoreSessionContext extends Pick<StoreAgreementContext, "services" | "probes"> {
+export interface StoreSessionContext {
+  readonly services: ActorServices;
+  readonly probes: IdentityProbes;
   readonly store: Store;
   /** 0 for the first store object of a node. Two objects may be the same database. */
   readonly place: number;
@@ -83,6 +87,7 @@ export class StoreSession {
   readonly #absent: AbsentTenures;
   readonly #early = new EarlyLoads();
   readonly #agreements = new Map<LockOwner, StoreAgreement>();
+  readonly #proofs: StoreProofs;
   readonly #context: StoreSessionContext;
   readonly #shards: Records<ShardRecord>;
   readonly #suffix: string;
@@ -112,6 +117,7 @@ export class StoreSession {
     const records = Records.tenures(requests, self.system);
     this.requests = requests;
     this.#node = node;
+    this.#proofs = new StoreProofs(self.id, requests, context.probes);
     this.#hasAccessRecord = store === node.backend?.store && node.backend.database !== undefined;
     this.#suffix = place === 0 ? "" : `/${place}`;
     this.#others = new OtherTenures({
@@ -198,14 +204,15 @@ export class StoreSession {
   }
 
   add(owner: LockOwner): void {
-    const { probes, services } = this.#context;
+    const { services } = this.#context;
     const onAside = () => {
       owner.host?.setMismatch(agreement.isAside);
       owner.standAside(agreement.isAside || this.aside.has(owner));
     };
     const agreement = new StoreAgreement({
       services,
-      probes,
+      proofs: this.#proofs,
+      tenure: this.tenure.key,
       requests: this.requests,
       owner: owner.name,
       onAside,

@@ -170,8 +170,9 @@ export class Witnesses {
     const { members, self } = this.#services.node;
     this.#blockedSumMs += blockedMs;
     const loop = this.#loop();
-    const troubled = [...this.#sessions()].filter(({ aside, tenants, tenure }) => {
-      return aside.size > 0 || ((tenure.isUnavailable || loop !== "free") && tenants.size > 0);
+    const troubled = [...this.#sessions()].filter(({ aside, holds, tenants, tenure }) => {
+      // A blocked node without actors has nothing to give away, and all nodes are blocked when they start together.
+      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0) || (loop !== "free" && holds.users > 0);
     });
     if (troubled.length === 0) return;
     const tenants = new Set(troubled.flatMap((session) => [...session.tenants].map(({ name }) => name)));

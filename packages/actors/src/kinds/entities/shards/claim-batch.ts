@@ -28,18 +28,31 @@ export function writeBatch(type: string, messages: ShardMessages, hasSets: boole
   const batch: Batch = [type, "", [], [], [], []];
   for (const [, message] of messages) if (message.kind === "claim") batch[1] = message.view;
   for (const [key, alike] of Map.groupBy(messages, ([, message]) => (hasSets ? keyOf(message) : undefined))) {
-    const [first] = alike as [ShardMessages[0]];
-    if (key === undefined || alike.length < SMALLEST_SET) for (const each of alike) addTo(batch, ...each);
-    else addTo(batch, first[0], { ...first[1], slots: alike.flatMap(([shard, { slots: shards }]) => shards ?? shard) });
+    const isSet = alike.length >= SMALLEST_SET || alike.some(([, { slots }]) => slots !== undefined);
+    if (key !== undefined && isSet) addTo(batch, ...combine(alike));
+    else for (const each of alike) addTo(batch, ...each);
   }
   return batch;
 }
 
 /** Messages with the same key can become one. Undefined for a message that stops actors, or that names a state. */
 function keyOf(message: OwnershipMessage): string | undefined {
-  const { claim, generation } = message;
-  if (message.kind === "claim") return message.active ? `${claim} ${generation}` : undefined;
-  return message.holds === undefined ? `${claim} ${generation} ${message.moves} ${message.floor}` : undefined;
+  const { claim, slots } = message;
+  if (message.kind === "claim") return message.active || slots ? `${claim} ${message.active}` : undefined;
+  return message.holds === undefined ? `${claim} ${message.moves} ${message.floor === undefined}` : undefined;
+}
+
+/**
+ * Takes the highest generation and floor, which is always safe. If each member granted a set in parts of its own, the
+ * claimant would have to split that set into single shards.
+ */
+function combine(alike: ShardMessages): ShardMessages[0] {
+  const [shard, first] = alike[0] as ShardMessages[0];
+  if (alike.length === 1) return [shard, first];
+  const floors = alike.flatMap(([, each]) => (each.kind === "grant" ? (each.floor ?? []) : []));
+  const generation = Math.max(...alike.map(([, each]) => each.generation));
+  const slots = ([] as number[]).concat(...alike.map(([own, each]) => each.slots ?? own));
+  return [shard, { ...first, generation, slots, ...(floors.length > 0 && { floor: Math.max(...floors) }) }];
 }
 
 function addTo(batch: Batch, shard: number, message: OwnershipMessage): void {

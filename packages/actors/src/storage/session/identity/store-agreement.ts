@@ -1,8 +1,6 @@
 import { DeadlineTimer, detached } from "@rollcall/core";
-import type { RecordId } from "@rollcall/core/store";
 import type { ActorServices } from "../../../kernel/index.js";
 import type { StoreQueue } from "../../io/store-queue.js";
-import type { IdentityProbes } from "./identity-probes.js";
 import { Preparation, type PreparationContext } from "./preparation.js";
 import {
   afterReplacements,
@@ -16,6 +14,7 @@ import {
   tagOf,
   usableTagOf,
 } from "./store-offers.js";
+import type { StoreProofs } from "./store-proofs.js";
 
 /** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
 const WAIT_MS = 2_000;
@@ -29,7 +28,9 @@ const PROVE_EVERY_MS = 5_000;
 export interface StoreAgreementContext extends PreparationContext {
   readonly services: ActorServices;
   readonly requests: StoreQueue;
-  readonly probes: IdentityProbes;
+  readonly proofs: StoreProofs;
+  /** Tells the store objects of this node apart, because one can be a copy of another. */
+  readonly tenure: string;
   readonly owner: string;
   /** Whether the access record that has admitted this node lies in this database. */
   readonly hasAccessRecord?: boolean;
@@ -63,8 +64,6 @@ export class StoreAgreement {
   #isSettled = false;
   /** Whether a host of the expected database has not seen what this node has written. */
   #isCopy = false;
-  /** The copy that this node has signed last, until a proof uses it. The first calls of a node wait for that proof. */
-  #signed: RecordId | undefined;
   #lastAttempt: "succeeded" | "running" | "failed" = "succeeded";
   #nextAttemptAt = -Infinity;
   #wantedAt = Infinity;
@@ -90,7 +89,7 @@ export class StoreAgreement {
   async agree(): Promise<void> {
     const { requests, services } = this.#context;
     const { clock } = services.node;
-    if (requests.store.id === undefined) await this.#sign();
+    if (requests.store.id === undefined) await this.#context.proofs.sign();
     this.#wantedAt = Math.min(this.#wantedAt, clock.now());
     this.#waiting ??= Promise.withResolvers();
     const { promise } = this.#waiting;
@@ -124,10 +123,10 @@ export class StoreAgreement {
     if (!this.isAgreed && [...others.values()].some(({ kind }) => kind === "used")) this.#preparation.needed();
     if (id === undefined) {
       if (this.#lastAttempt === "failed") this.#advertise(undefined);
-      this.#attempt(now, RETRY_MS, () => this.#sign());
+      this.#attempt(now, RETRY_MS, () => this.#context.proofs.sign());
       return;
     }
-    if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, self.id);
+    if (this.#own === undefined || storeIdOf(this.#own) !== id) this.#own = tagOf(id, this.#context.tenure);
     if (refusal !== undefined && this.problem === undefined) {
       this.#withdraw(this.#own, [...others.values()], refusal);
       this.#verify(now);
@@ -143,7 +142,7 @@ export class StoreAgreement {
     const isSameId = storeIdOf(tag) === id;
     if (isSameId && user === undefined && !this.#isCopy) this.#own = tag;
     if (this.#own === tag) this.#isCopy = false;
-    else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#sign());
+    else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#context.proofs.sign());
     else if (user !== undefined)
       this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
     // Verify the store while another host disputes it. An idle node would not notice that the other host is right.
@@ -212,21 +211,10 @@ export class StoreAgreement {
     );
   }
 
-  async #sign(): Promise<RecordId> {
-    const { requests } = this.#context;
-    this.#signed = await requests.ask((_, request) => requests.store.sign(request));
-    return this.#signed;
-  }
-
-  /** Writes to the store, and asks a host whether it reads that in its own. Rejects if that stays unknown. */
   async #prove(host: string, tag: Tag): Promise<void> {
-    const { requests, services, probes, owner } = this.#context;
-    const { id } = services.node.self;
-    const copy = this.#signed ?? (await this.#sign());
-    this.#signed = undefined;
-    if ((await probes.signerOf(host, owner, copy)) === id) this.#own = tag;
-    // Count the store as a copy only if the signature is still there: another node may have overwritten it.
-    else if ((await requests.ask((_, request) => requests.store.signerOf(copy, request))) === id) this.#isCopy = true;
+    const verdict = await this.#context.proofs.prove(tag, host, this.#context.owner);
+    if (verdict === "same") this.#own = tag;
+    if (verdict === "copy") this.#isCopy = true;
   }
 
   #describe(tag: Tag, host: string | undefined): string {
