@@ -18,6 +18,7 @@ export { Unreadable } from "./kernel/values/value-codec.js";
 export { HAS_ROOM } from "./kernel/wire/overflow-queue.js";
 export type * from "./kinds/extensions/explanations.js";
 export { hostedSingleton } from "./kinds/singletons/singletons.js";
+export { ownersReachable } from "./runtime/node-services.js";
 export { OWNERSHIP_LIMITS, storeOf } from "./sharding/definition/type-options.js";
 export { type ReadinessChecks, ReadinessGate } from "./sharding/hosts/readiness-gate.js";
 export type { TroubledKey } from "./sharding/repairs/actor-failures.js";

@@ -193,6 +193,9 @@ export class Drain {
 
   #report(cell: ActorCell): void {
     const { actors, handover, node } = this.#context;
+    const isStored = actors.isStored(cell);
+    // Such an actor only waits for its turn to stop.
+    if (isStored && cell.current === "onStop" && cell.storage?.isCommitting !== true) return;
     handover.cut();
     const details = { actor: cell.name, waitedFor: cell.concurrentCalls[0]?.method ?? actors.workOf(cell) };
     const limit = handover.deadline === Infinity ? "settings.leave.stepTimeoutMs" : "graceMs";
@@ -202,7 +205,7 @@ export class Drain {
         details,
         "a worker did not stop in time. Pass the signal of run() to everything that it awaits",
       );
-    } else if (actors.moves(cell)) {
+    } else if (actors.moves(cell) && !isStored) {
       node.logger.error(
         details,
         `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`,

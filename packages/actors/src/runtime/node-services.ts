@@ -110,3 +110,8 @@ export class NodeServices implements SharedServices {
     return service;
   }
 }
+
+/** See `NodeEntities.reachable`. Undefined if the node uses no entities. */
+export function ownersReachable(services: ActorServices, signal: AbortSignal): Promise<void> | undefined {
+  return services.node.isClient ? undefined : (services.shared as NodeServices).inUse.entities?.reachable(signal);
+}

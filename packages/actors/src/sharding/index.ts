@@ -26,7 +26,7 @@ export {
   type Recipients,
 } from "./handover/handover-states.js";
 export { Host } from "./hosts/host.js";
-export { DRAINING_KEY, restingHosts, restingKey, UNPROVEN_KEY } from "./hosts/host-tags.js";
+export { DRAINING_KEY, restingHosts, restingKey, UNPROVEN_KEY, willLeave } from "./hosts/host-tags.js";
 export { ReadinessGate } from "./hosts/readiness-gate.js";
 export { BackgroundSteps } from "./moves/background-steps.js";
 export { ShardDrain } from "./moves/shard-drain.js";

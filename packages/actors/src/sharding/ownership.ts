@@ -7,6 +7,7 @@ import { type Grantors, grantorsOf } from "./grants/grantors.js";
 import { guardOf } from "./grants/guard.js";
 import type { OwnershipProtocol } from "./grants/ownership-protocol.js";
 import { HandoverStates, type Recipients } from "./handover/handover-states.js";
+import { willLeave } from "./hosts/host-tags.js";
 import { PreVote, TRIAL_TYPE } from "./moves/pre-vote.js";
 import { ShardGroup } from "./shard-group.js";
 
@@ -126,6 +127,12 @@ export class Ownership {
     this.#preVote.review();
   }
 
+  /** @internal Resolves when all members have granted a trial claim, and so have read the earlier claims of this node. */
+  async preVoted(): Promise<void> {
+    this.#preVote.ask();
+    await this.#services.shared.shardDrain.waits.holds(() => this.#preVote.state === "clear", Infinity);
+  }
+
   receive(from: string, type: string, messages: readonly (readonly [shard: number, OwnershipMessage])[]): void {
     const isJoining = !this.#claimants.has(from) && this.#services.node.member(from)?.status === "joining";
     if (isJoining && messages.some(([, { kind }]) => kind === "claim")) {
@@ -243,7 +250,8 @@ export class Ownership {
     for (const { node, reachability, status } of members()) {
       const { id } = node;
       if (id === self.id || standing(id) !== "member" || !holdsStates(id)) continue;
-      const rank = id === next ? 0 : status === "leaving" ? 4 : status === "joining" ? 3 : hosting.has(id) ? 1 : 2;
+      const leaves = status === "leaving" || willLeave(this.#services, id);
+      const rank = leaves ? 4 : id === next ? 0 : status === "joining" ? 3 : hosting.has(id) ? 1 : 2;
       if (reachability === "reachable") ranks.push([blockers.has(id) ? rank + 5 : rank, id]);
       else if (isPatient && status !== "leaving") ranks.push([10, id]);
     }

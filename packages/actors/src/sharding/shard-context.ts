@@ -77,7 +77,7 @@ export class ShardContext implements OwnershipMachineContext {
   }
 
   mayClaim(): boolean {
-    return this.#shard.host.type.mayClaim?.() !== false;
+    return this.#shard.calls.size > 0 || this.#shard.host.type.mayClaim?.() !== false;
   }
 
   mayStart(): boolean {

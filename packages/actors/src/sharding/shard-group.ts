@@ -176,11 +176,15 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return [...this.table.distinct].some(({ move }) => move.working !== undefined);
   }
 
-  /** @internal Lets the shards move ahead of the leave, if the type has tasks. A shard in which a task runs stays. */
-  drainTasks(): void {
+  /**
+   * @internal Lets the shards move ahead of the leave, if the type has tasks. A shard in which a task runs stays.
+   *
+   * @param hasLostMember whether another member has gone, whose shards this node would get otherwise
+   */
+  drainTasks(hasLostMember: boolean): void {
     const { actor, drain, hasSuccessor, workers } = this.type;
     this.#drainsTasks ||= "onTask" in actor.prototype || workers?.willFinish?.() || this.hasFiniteWork;
-    if (this.#drainsTasks) drain?.(hasSuccessor?.() === true);
+    if (this.#drainsTasks || hasLostMember) drain?.(hasSuccessor?.() === true);
   }
 
   /** The object of one shard alone. Undefined if the type has no such shard. */
@@ -305,11 +309,18 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.slotOf(name).machine.fence;
   }
 
+  /** @internal Whether the store has the whole state of an actor, so that a stop in a hurry loses nothing. */
+  isStored(name: string): boolean {
+    const activation = this.slotOf(name).residents.get(name);
+    return this.type.storage?.store !== undefined && activation?.hasStopHook === false && !activation.hasTasks;
+  }
+
   /** Takes a call for an actor that does not run, or is stopping. */
   deliver(shard: Shard, name: string, held: HeldCall): void {
     this.type.choices();
     shard.calls.take(name, held);
-    if (this.takeovers.isWaiting(shard)) shard.update((machine, now) => machine.proceed(now));
+    const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
+    if (isUnclaimed || this.takeovers.isWaiting(shard)) shard.update((machine, now) => machine.proceed(now));
     else if (this.#deferred !== undefined && shard.calls.size === 1 && shard.machine.phase === "claiming") {
       // Repeat the claim for the first waiting call. The owner may have deferred a claim that named several shards.
       shard.update((machine, now) => machine.askAgain(now));

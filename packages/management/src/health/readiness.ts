@@ -6,6 +6,7 @@ import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 import { CheckRunner } from "./check-runner.js";
 import { loopCheck } from "./loop-check.js";
+import { OwnersCheck } from "./owners-check.js";
 import { storeCheck } from "./store-check.js";
 
 /** A condition of the application. It fails if the result is `false`, or the function throws. */
@@ -20,6 +21,7 @@ export class Readiness {
   readonly #checks: Readonly<Record<string, ReadyCheck>>;
   /** Undefined without checks, and on a client, which hosts nothing. */
   readonly #runner: CheckRunner | undefined;
+  readonly #owners: OwnersCheck;
   #wasDowned = false;
   /** The checks in progress. Any client may ask, so all that ask at the same time share one run. */
   #running: Promise<Readonly<Record<string, CheckReport>>> | undefined;
@@ -27,6 +29,7 @@ export class Readiness {
   constructor(system: ClusterSystem, checks: Readonly<Record<string, ReadyCheck>>) {
     this.#system = system;
     this.#checks = checks;
+    this.#owners = new OwnersCheck(system);
     const isHeldBack = Object.keys(checks).length > 0 && !actorsOf(system).node.isClient;
     this.#runner = isHeldBack ? new CheckRunner(system, () => this.ready(false)) : undefined;
     void endOf(system).then(({ reason }) => {
@@ -43,14 +46,19 @@ export class Readiness {
   async ready(detailed: boolean): Promise<ReadyReport> {
     const before = this.#situation(detailed);
     if (!before.ready) return before;
+    const until = performance.now() + CHECK_MS;
     this.#running ??= this.#runChecks().finally(() => {
       this.#running = undefined;
     });
     const checks = { ...(await this.#running) };
+    if (this.#situation(false).ready) {
+      this.#runner?.checked(checks);
+      const havePassed = Object.values(checks).every(({ ready }) => ready);
+      if (havePassed) Object.assign(checks, await this.#owners.run(Math.max(0, until - performance.now())));
+    }
     // The node may have begun to leave in the meantime.
     const now = this.#situation(detailed);
     if (!now.ready) return now;
-    this.#runner?.checked(checks);
     Object.assign(checks, storeCheck(this.#system), loopCheck(this.#system));
     const failed = Object.keys(checks).filter((name) => !checks[name]?.ready);
     const shown = Object.fromEntries(

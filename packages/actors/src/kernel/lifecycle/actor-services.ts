@@ -54,6 +54,8 @@ export interface VirtualActors {
   readonly fence?: (name: string) => number | undefined;
   /** Whether the program has said that the hooks of an actor take long, so that no warning is due. */
   readonly hasSlowHooks?: (name: string) => boolean;
+  /** @internal Whether a store has the whole state of an actor. */
+  readonly isStored?: (name: string) => boolean;
   /** Whether an actor is a worker whose stop waits for `run`. */
   readonly awaitsRun?: (name: string) => boolean;
 }

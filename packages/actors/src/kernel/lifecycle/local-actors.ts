@@ -102,6 +102,11 @@ export class LocalActors implements CalledActors, CellOwner {
     return group.table === methodTable(StreamSource);
   }
 
+  /** @internal */
+  isStored({ name }: ActorCell): boolean {
+    return this.#runtime.virtual(name)?.isStored?.(name) === true;
+  }
+
   awaitsRun({ name }: ActorCell): boolean {
     return this.#runtime.virtual(name)?.awaitsRun?.(name) === true;
   }

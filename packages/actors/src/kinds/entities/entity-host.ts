@@ -9,6 +9,7 @@ import {
   storageOptionsOf,
   storeOf,
   warnOfMisplacedStore,
+  willLeave,
 } from "../../sharding/index.js";
 import type { EntityHostExplanation } from "../extensions/explanations.js";
 import { EntityAdmin } from "./entity-admin.js";
@@ -17,6 +18,7 @@ import type { HeapShare } from "./heap-share.js";
 import { IdleEntities } from "./idle-entities.js";
 import { keyOf, nameOf, SHARDS } from "./shards/entity-name.js";
 import type { HostDirectory } from "./shards/host-directory.js";
+import type { HostWave } from "./shards/host-wave.js";
 import { ShardKeys } from "./shards/key-queries.js";
 import type { Supervisor } from "./workers/supervisor.js";
 
@@ -29,6 +31,7 @@ export interface EntityHostContext {
   readonly ownership: Ownership;
   readonly heapShare: HeapShare;
   readonly nodes: HostDirectory;
+  readonly wave: HostWave;
   /** Whether all members that use entities follow shards that stay on their node. */
   readonly mayKeep: () => boolean;
   readonly shardOf: (name: string) => number;
@@ -46,12 +49,13 @@ export class EntityHost {
   readonly #supervisor: Supervisor | undefined;
 
   constructor(context: EntityHostContext, spec: EntitySpec<ActorClass>, args: readonly unknown[]) {
-    const { mayKeep, nodes, ownership, services, shardOf, supervise, type } = context;
+    const { mayKeep, nodes, ownership, services, shardOf, supervise, type, wave } = context;
     const { member, self } = services.node;
     const { capacity = 1, idleMs = 120_000, maxLive, zone = member(self.id)?.attributes?.zone } = spec;
     warnOfMisplacedStore(services.node, type, spec, args);
     this.#services = services;
     this.#exposesValues = spec.exposeValues === true;
+    let isGathered = false;
     this.group = ownership.host({
       name: type,
       slots: SHARDS,
@@ -74,13 +78,14 @@ export class EntityHost {
       choose: (shard) => nodes.nextOwnerOf(shard)?.id,
       choices: nodes.refresh,
       drain: (hasSuccessor) => host.drain(hasSuccessor),
-      hasSuccessor: () => mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id),
+      hasSuccessor: () =>
+        mayKeep() && nodes.nodes.some(({ node }) => node.id !== self.id && !willLeave(services, node.id)),
       isResting: (nodeId) => nodes.cordoned.has(nodeId),
       hasVacated: (nodeId, shards) => nodes.cordoned.has(nodeId) && nodes.vacated.has(nodeId, shards),
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
-      mayClaim: () => !nodes.isGathering,
+      mayClaim: () => isGathered && !services.shared.taskDrain.hasBegun,
       workers: supervise && {
         settled: (shard) => this.#supervisor?.settled(shard),
         willFinish: (name) => this.#supervisor?.willFinish(name) === true,
@@ -89,12 +94,23 @@ export class EntityHost {
     });
     this.#supervisor = supervise?.(this.group);
     const idle = new IdleEntities(this.group, idleMs, maxLive, context.heapShare);
-    const claim = () => this.group.updateAll((machine, now) => machine.proceed(now));
+    const gather = async () => {
+      wave.arrived(type);
+      await wave.over();
+      isGathered = true;
+      this.group.updateAll((machine, now) => machine.proceed(now));
+    };
+    wave.announce(type);
     const host = new Host(services, {
       hostsKey: hostsKey(type),
-      offer: (onOffered) => nodes.host({ capacity, zone, spareMs: spec.spareMs }, onOffered, claim),
+      offer: (onOffered) =>
+        nodes.host({ capacity, zone, spareMs: spec.spareMs }, () => {
+          onOffered();
+          if (!isGathered) void gather();
+        }),
     });
     this.withdraw = () => {
+      wave.arrived(type);
       host.leave();
       nodes.vacated.withdraw();
     };

@@ -1,7 +1,7 @@
-import { lacks } from "@rollcall/membership/internal";
+import { lacks, supports } from "@rollcall/membership/internal";
 import { type ActorServices, integer, list, text } from "../../kernel/index.js";
 import type { OwnershipMessage } from "../../sharding/index.js";
-import { readBatch, type ShardMessages, writeBatch } from "./shards/claim-batch.js";
+import { joinTypes, readBatch, type ShardMessages, writeBatch } from "./shards/claim-batch.js";
 import { fromBits, toBits } from "./shards/shard-set.js";
 
 /** Topic of the messages about owners. */
@@ -43,7 +43,10 @@ export class EntityPeers {
         const [type, ...rest] = list(wire);
         if (rest[0] instanceof Uint8Array) listener.claimSingly(from, text(type), fromBits(rest[0]));
         else if (rest.length === 1) listener.resume(from, text(type), integer(rest[0]));
-        else listener.receive(from, text(type), readBatch(rest));
+        else {
+          const messages = readBatch(rest);
+          for (const each of [type].flat()) listener.receive(from, text(each), messages);
+        }
       },
       connected: (nodeId) => {
         if (lacks(services.node.minorVersion(nodeId), "entities")) noteAbsent(nodeId);
@@ -68,10 +71,10 @@ export class EntityPeers {
   /** Sends the message of a shard together with the others of this turn. */
   readonly send = (to: string, type: string, shard: number, message: OwnershipMessage): void => {
     const { node } = this.#services;
-    // A leaving node holds plain grants until the end of the turn. Its shards stop one after the other, and the equal
-    // grants of a whole turn become one message.
+    // Sets wait for the end of the turn, so that all types share one message. So do the plain grants of a leaving node,
+    // whose shards stop one after the other.
     const isPlainGrant = message.kind === "grant" && message.holds === undefined && message.moves === 0;
-    const mayWait = isPlainGrant && node.member(node.self.id)?.status === "leaving";
+    const mayWait = message.slots !== undefined || (isPlainGrant && node.member(node.self.id)?.status === "leaving");
     if (mayWait && this.#batches.size === 0) node.turns.later(() => this.#sendBatches());
     if (!mayWait && !this.#isDue) void RESOLVED.then(() => this.#sendBatches());
     this.#isDue ||= !mayWait;
@@ -109,8 +112,9 @@ export class EntityPeers {
     this.#isDue = false;
     // Ignore failed sends: the machines repeat claims that get no grant.
     for (const [to, types] of batches) {
-      const hasSets = !lacks(this.#services.node.minorVersion(to), "shardSets");
-      for (const [type, messages] of types) this.#sendWire(to, writeBatch(type, messages, hasSets));
+      const version = this.#services.node.minorVersion(to);
+      const written = Array.from(types, ([type, messages]) => writeBatch(type, messages, !lacks(version, "shardSets")));
+      for (const batch of supports(version, "typeLists") ? joinTypes(written) : written) this.#sendWire(to, batch);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { checkOptionNames, detached } from "@rollcall/core";
+import { checkOptionNames, detached, sleep } from "@rollcall/core";
 import {
   type ActorClass,
   ActorError,
@@ -27,6 +27,7 @@ import { EntityPeers } from "./entity-peers.js";
 import { HeapShare } from "./heap-share.js";
 import { escapeKey, nameOf, prefixOf, SHARDS, shardAfter, shardOf, shardOfWorker } from "./shards/entity-name.js";
 import { HostDirectory } from "./shards/host-directory.js";
+import { HostWave } from "./shards/host-wave.js";
 import { type AskShard, listKeys, shardPrefixOf } from "./shards/key-queries.js";
 import { OwnerTables } from "./shards/owner-table.js";
 import { DEFAULT_PLACEMENT, type Placement } from "./shards/placement.js";
@@ -40,6 +41,8 @@ const STATES_TOPIC = "$entities.states";
 
 /** `remove` waits for the store, and for the end of the worker. In milliseconds. */
 const REMOVE_MS = 30_000;
+/** How often a new node looks whether its types have a host, in milliseconds. */
+const HOST_POLL_MS = 20;
 
 /** A type of entities on one node. */
 interface KnownType extends RoutedType {
@@ -73,11 +76,13 @@ export class NodeEntities {
   readonly #peers: EntityPeers;
   readonly #ownerTables = new OwnerTables();
   readonly #heapShare: HeapShare;
+  readonly #wave: HostWave;
   #isStopped = false;
 
   constructor(services: ActorServices) {
     this.#services = services;
     this.#heapShare = new HeapShare(services);
+    this.#wave = new HostWave(services);
     this.#peers = new EntityPeers(services, {
       receive: (from, type, messages) => this.#ownership.receive(from, type, messages),
       resume: (from, type, shard) => this.#ownership.group(type)?.shardAt(shard)?.calls.resume(from),
@@ -168,6 +173,7 @@ export class NodeEntities {
       supervise,
       services: this.#services,
       ownership: this.#ownership,
+      wave: this.#wave,
       heapShare: this.#heapShare,
       mayKeep: this.#peers.areCurrent,
     };
@@ -223,6 +229,20 @@ export class NodeEntities {
     host.withdraw();
     await detached(() => this.#ownership.unhost(type));
     if (known.host === host && !this.#ownership.isClosed) known.host = undefined;
+  }
+
+  /**
+   * @internal Resolves when calls can reach the owners of the hosted types: the hosts that start together know each
+   * other, and all members have read the claims of this node. The caller has to limit the wait.
+   */
+  async reachable(signal: AbortSignal): Promise<void> {
+    const lacksHost = ({ host, nodes }: KnownType) => host !== undefined && nodes.nodes.length === 0 && !nodes.problem;
+    // The offers of this node follow a comparison with the members, and this one ends after it.
+    await this.#services.caughtUp();
+    while (!signal.aborted && [...this.#types.values()].some(lacksHost))
+      await sleep(this.#services.node.clock, HOST_POLL_MS, signal);
+    await this.#wave.pending;
+    if (!signal.aborted) await this.#ownership.preVoted();
   }
 
   /** Fails the calls that wait for an owner, and all later calls. */
@@ -286,6 +306,7 @@ export class NodeEntities {
         else group()?.deliver(shard, name, { call, from });
       },
       hasSlowHooks: () => group()?.hasSlowHooks === true,
+      isStored: (name) => group()?.isStored(name) === true,
       awaitsRun: (name) => known.plan !== undefined && group()?.slotOf(name).residents.get(name)?.work === "run",
       stopped: (name) => group()?.slotOf(name).ended(name),
       fence: (name) => group()?.fenceOf(name),

@@ -18,6 +18,7 @@ export class KeyListing {
   /** Called after every change. */
   readonly observers: (() => void)[] = [];
   #listing: readonly ActorRef[] | undefined;
+  #names: ReadonlyMap<string, string> | undefined;
 
   constructor(toRef: (origin: string, registration: Registration) => ActorRef) {
     this.#toRef = toRef;
@@ -29,12 +30,12 @@ export class KeyListing {
 
   add(origin: string, registration: Registration): void {
     this.#actors.set(placeOf(origin, registration), { origin, registration, ref: undefined });
-    this.#listing = undefined;
+    this.#listing = this.#names = undefined;
   }
 
   remove(origin: string, registration: Registration): void {
     this.#actors.delete(placeOf(origin, registration));
-    this.#listing = undefined;
+    this.#listing = this.#names = undefined;
   }
 
   /** All registered actors. The same array until something changes. */
@@ -53,7 +54,8 @@ export class KeyListing {
 
   /** The last registered name of each node. */
   get names(): ReadonlyMap<string, string> {
-    return new Map([...this.#actors.values()].map(({ origin, registration }) => [origin, registration.actor]));
+    this.#names ??= new Map([...this.#actors.values()].map(({ origin, registration }) => [origin, registration.actor]));
+    return this.#names;
   }
 
   /** Yields the listing now and after each change. A slow reader gets the newest one only. */

@@ -12,6 +12,7 @@ import {
   storeOf,
   UNPROVEN_KEY,
   whyGuarded,
+  willLeave,
 } from "../../sharding/index.js";
 import type { NodeReceptionist } from "../receptionist/receptionist.js";
 import { type AllocationSituation, newestOf, onLeader, onOldest, type SingletonAllocation } from "./allocation.js";
@@ -178,7 +179,8 @@ export class SingletonHost {
   get #hasSuccessor(): boolean {
     const { receptionist, runtime } = this.#context;
     const { member, self } = runtime.node;
-    const isOther = (nodeId: string) => nodeId !== self.id && member(nodeId)?.status === "up";
+    const isOther = (nodeId: string) =>
+      nodeId !== self.id && member(nodeId)?.status === "up" && !willLeave(runtime, nodeId);
     return this.chosen !== undefined && receptionist.origins(hostsKey(this.#name)).some(isOther);
   }
 

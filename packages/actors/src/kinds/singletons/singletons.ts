@@ -109,6 +109,7 @@ export class NodeSingletons {
       receiver: (actor) => this.#find(actor.slice(instanceName("").length)).target,
       fence: (actor) => groupOf(actor)?.fenceOf(actor),
       hasSlowHooks: (actor) => groupOf(actor)?.hasSlowHooks === true,
+      isStored: (actor) => groupOf(actor)?.isStored(actor) === true,
       stopped: (actor) => groupOf(actor)?.slotOf(actor).ended(actor),
     });
   }

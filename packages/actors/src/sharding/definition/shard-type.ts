@@ -36,7 +36,7 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly onKept?: (shards: ReadonlySet<number>) => void;
   /** Whether all callers follow `onKept`. If not, no shard stays for the sake of streams. */
   readonly mayKeep?: () => boolean;
-  /** Whether this node may begin to claim shards. Default: true. */
+  /** Whether this node claims the shards that no call waits for. Default: true. */
   readonly mayClaim?: () => boolean;
   /** Without it, actors have neither values nor alarms. */
   readonly storage?: ShardStorage | undefined;

@@ -9,6 +9,11 @@ export const UNPROVEN_KEY = "$probation";
 /** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
 export const DRAINING_KEY = "$draining";
 
+/** Whether the shutdown of a member has begun. An unproven node advertises the same key, for older pools. */
+export function willLeave(services: ActorServices, nodeId: string): boolean {
+  return services.advertised(DRAINING_KEY).has(nodeId) && !services.advertised(UNPROVEN_KEY).has(nodeId);
+}
+
 /** The key under which a host advertises why it rests. */
 export function restingKey(hostsKey: string): string {
   return `${hostsKey}/resting`;

@@ -19,7 +19,7 @@ interface DrainedGroup {
   /** Whether a task, a run of a job, or a worker that will finish is in progress. */
   readonly hasFiniteWork: boolean;
   /** Called at each check. */
-  drainTasks(): void;
+  drainTasks(hasLostMember: boolean): void;
 }
 
 /**
@@ -33,10 +33,16 @@ export class TaskDrain {
   readonly groups = new Set<DrainedGroup>();
   readonly #services: ActorServices;
   #timer: DeadlineTimer | undefined;
+  #hasLostMember = false;
   #wait: { readonly since: number; readonly until: number; readonly resolve: () => void } | undefined;
 
   constructor(services: ActorServices) {
     this.#services = services;
+  }
+
+  /** Whether the shutdown has begun. The node then claims a shard only for a call. */
+  get hasBegun(): boolean {
+    return this.#timer !== undefined;
   }
 
   /** Whether only tasks keep the node from leaving. */
@@ -61,6 +67,11 @@ export class TaskDrain {
     if (this.#timer === undefined) {
       this.#timer = new DeadlineTimer(this.#services.node.clock, () => this.#check());
       this.#services.onStop(() => this.#end());
+      this.#services.onChange((change) => {
+        if (change.kind !== "membership" || change.from !== "up") return;
+        this.#hasLostMember = true;
+        this.#timer?.ringBy(this.#services.node.clock.now());
+      });
     }
     this.#check();
   }
@@ -86,7 +97,7 @@ export class TaskDrain {
   #check(): void {
     const { clock, logger } = this.#services.node;
     const until = this.#wait?.until ?? Infinity;
-    for (const group of this.groups) group.drainTasks();
+    for (const group of this.groups) group.drainTasks(this.#hasLostMember);
     if (this.isWaiting && !this.#isBusy) this.#end();
     else if (clock.now() < until) this.#timer?.ringAt(Math.min(until, clock.now() + CHECK_MS));
     else {

@@ -53,7 +53,7 @@ export class LockHandover {
         this.#open.delete(number);
         resolve(keys);
       };
-      const timer = this.#services.node.clock.schedule(Math.min(request.latencyMs, RESPONSE_MS), () => end([]));
+      const timer = this.#services.node.clock.schedule(RESPONSE_MS, () => end([]));
       this.#open.set(number, { holder, end });
       if (!this.#send(holder, { kind: "question", number, ...request })) end([]);
     });

@@ -39,7 +39,7 @@ export class OtherTenures {
   /** The term that each record has had last. Unlike a sighting, it outlasts the record. */
   readonly #lastTerms = new Map<string, number>();
   readonly #ended = new Map<string, EndedTerm>();
-  /** The terms of nodes that have left and removed their records. Their remaining locks need no further read. */
+  /** The terms of former members whose records are gone. Their remaining locks need no further read. */
   readonly #gone = new Map<string, number>();
 
   constructor(context: OtherTenuresContext) {
@@ -133,7 +133,7 @@ export class OtherTenures {
     if (this.#gone.size >= REMEMBERED) this.#gone.clear();
     for (const { tenure, term } of holders) {
       const isMissing = states[keys.indexOf(tenure)] === null;
-      if (isMissing && this.#context.node.hasLeft?.(nodeIdOf(tenure))) this.#gone.set(tenure, term);
+      if (isMissing && !this.isMember(tenure)) this.#gone.set(tenure, term);
     }
     const expired = [...seen].filter(
       ([key, sighting]) => revocableAt(sighting) <= this.#now() || this.#hasEnded(key, sighting),

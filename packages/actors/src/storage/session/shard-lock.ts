@@ -47,7 +47,7 @@ export class ForeignLockError extends Error {}
 /** The lock does not name the node from which it was to be inherited. */
 export class NotInheritedError extends Error {}
 
-/** The kinds of requests for locks. `watch` only reads, and a spare lock was taken ahead and never used. */
+/** The kinds of requests for locks. `watch` only reads. `release spare` is no longer used. */
 export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
 
 /** A commit that locks a free shard for this node. */
@@ -102,7 +102,6 @@ export class ShardLock {
   #pending: PendingAcquire | undefined;
   /** Whether the next attempt locks the shard although no actor waits for it. */
   #isAhead = false;
-  #isSpare = false;
   /** @internal Set if a member may take the lock without a release: until when this node leaves the record alone. */
   cededUntil: number | undefined;
   /** When this node last asked another cluster for the shard. */
@@ -135,9 +134,7 @@ export class ShardLock {
   get lane(): Lane | undefined {
     if (this.#pending !== undefined) return this.watched === undefined ? "acquire" : "watch";
     if (this.#isAhead) return "acquire ahead";
-    if (this.phase !== "releasing") return undefined;
-    // The version is unknown after a fenced attempt, which shows that another node wants the shard.
-    return this.#isSpare && this.#version !== undefined ? "release spare" : "release";
+    return this.phase === "releasing" ? "release" : undefined;
   }
 
   /** The member that is expected to give the shard back, while actors wait. */
@@ -160,7 +157,7 @@ export class ShardLock {
     const now = this.#clock.now();
     this.#owner = owner;
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
-    this.#isUnwanted = this.#isSpare = false;
+    this.#isUnwanted = false;
     this.#users++;
     // Check the term itself: after a restore, it is over before the locks are told.
     if (this.#term?.isOver === false) return this.#term;
@@ -212,7 +209,7 @@ export class ShardLock {
   /** Tries once to lock the shard before an actor needs it. @returns false if there is nothing to try */
   acquireAhead(): boolean {
     if (this.phase !== "free" || this.#clock.now() < (this.#refusal?.until ?? -Infinity)) return false;
-    this.#isAhead = this.#isSpare = true;
+    this.#isAhead = true;
     this.#isUnwanted = false;
     this.#unusedSince = this.#clock.now();
     this.#onDue(this);

@@ -28,6 +28,8 @@ const AGAIN_MS = { first: 10, most: 250 };
 const LEAST_AT_ONCE = 64;
 /** The most attempts of one lane at a time. A store may have only a few connections for both locks and renewals. */
 const OVERLAPPING = 2;
+/** The number of locks that one attempt takes ahead, and the least time between two such attempts. */
+const AHEAD = { least: 128, most: 512, everyMs: 200 };
 
 export interface ShardLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
@@ -36,6 +38,8 @@ export interface ShardLocksContext {
   readonly others: OtherTenures;
   /** Whether another cluster may want the shards that this node does not use. */
   readonly mayHaveRival: () => boolean;
+  /** @internal Whether this node leaves, and all next owners ask for the locks that they need before it has left. */
+  readonly isLeaving: () => boolean;
   /** @internal The number of types, singletons and jobs that use the store. */
   readonly types: () => number;
   /** @internal */
@@ -59,13 +63,16 @@ export class ShardLocks {
   readonly #locks = new Map<string, ShardLock>();
   /** When the records of locks have to be read or written. */
   readonly #dueAt = new Map<ShardLock, number>();
-  readonly #ahead = new LocksAhead((tenure) => this.#context.others.isMember(tenure));
+  /** The locks that a member has asked for. That member may be waiting until their records are removed. */
+  readonly #asked = new WeakSet<ShardLock>();
+  readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
   /** The attempts in progress, and their locks. A lock is in one attempt at a time. */
   readonly #attempts = new Set<Promise<void>>();
   readonly #busy = new Map<ShardLock, Lane>();
   readonly #windows = new Map<Lane, RequestWindow>();
+  #aheadAt = -Infinity;
   #atOnce = BATCH_ENTRIES;
 
   constructor(context: ShardLocksContext) {
@@ -91,8 +98,7 @@ export class ShardLocks {
     const isMiss = lock.phase === "free";
     const entering = lock.enter(owner);
     if (onWrite !== undefined) lock.onWrite(onWrite);
-    if (isMiss && !this.#context.mayHaveRival())
-      this.#ahead.missed(owner, this.#now(), this.#context.types(), this.#context.tenure.latencyMs);
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#context.types());
     this.users++;
     try {
       return await entering;
@@ -156,8 +162,11 @@ export class ShardLocks {
     const until = this.#now() + Math.min(2 * latencyMs, BUSY_MS);
     return keys.filter((key) => {
       const lock = this.#locks.get(key);
+      if (lock === undefined) return false;
+      this.#asked.add(lock);
+      this.#due(lock, until);
       // An attempt in progress may have written the lock before the member loaded it, and would then count it as held.
-      return lock !== undefined && !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
+      return !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
     });
   }
 
@@ -204,13 +213,15 @@ export class ShardLocks {
   };
 
   #proceed(): void {
-    if (this.#windowOf("acquire ahead").requests === 0)
-      this.#ahead.fill((owner, shard) => this.#lockOf(owner, shard).acquireAhead());
     const now = this.#now();
+    if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
+    const isLeaving = this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
       const at = lock.phase === "releasing" ? Math.max(dueAt, lock.cededUntil ?? dueAt) : dueAt;
-      if (at > now) this.#timer.ringBy(at);
+      // The end of the tenure frees all locks with one write.
+      if (isLeaving && lock.phase === "releasing" && !this.#asked.has(lock)) this.#dueAt.delete(lock);
+      else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
     // Let actors join an attempt that locks ahead if their own lane is full, and would begin later.
@@ -223,6 +234,16 @@ export class ShardLocks {
       if (lane === undefined) for (const lock of locks) this.#dueAt.delete(lock);
       else if (this.#mayBegin(lane, locks.length, now)) this.#begin(lane, locks.slice(0, this.#atOnce), now);
     }
+  }
+
+  #fillAhead(now: number): void {
+    if (now >= this.#aheadAt) {
+      // On a distant store, a further attempt takes longer than many rows do.
+      const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
+      this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
+      this.#aheadAt = now + AHEAD.everyMs;
+    }
+    this.#timer.ringBy(this.#aheadAt);
   }
 
   #windowOf(lane: Lane): RequestWindow {
@@ -261,13 +282,13 @@ export class ShardLocks {
     this.#atOnce = Math.min(this.#atOnce + LEAST_AT_ONCE, BATCH_ENTRIES);
     try {
       if (lane === "watch") await this.#watch(locks);
-      else if (lane === "release" || lane === "release spare") await this.#release(locks);
-      else await this.#acquire(locks, expiries, lane === "acquire ahead");
+      else if (lane === "release") await this.#release(locks);
+      else await this.#acquire(locks, expiries);
     } catch (error) {
       pauseMs = RENEW_MS;
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
-      this.#ahead.rest(this.#now());
+      this.#ahead.reset();
       // What waits behind a request that has failed fails with it. Otherwise the waits of a stalled store would add up.
       const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
       for (const lock of [...locks, ...behind]) lock.fail(error);
@@ -355,7 +376,7 @@ export class ShardLocks {
   }
 
   /** @param expiries gets the times at which the tenures of the holders can be revoked */
-  async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>, isAhead: boolean): Promise<void> {
+  async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>): Promise<void> {
     const { others, records, tenure } = this.#context;
     // Get a trusted term first. If a lock named a term without a record, another node would take the term for over.
     const term = await tenure.trusted();
@@ -385,25 +406,21 @@ export class ShardLocks {
         taken.set(lock, { key, version, state: records.format({ tenure: tenure.key, term: term.number, ...isTaken }) });
       } else if (standing?.kind === "unknown") {
         expiries.set(lock, standing.expiresAt);
-        if (records.canPeek && others.isMember(holder.tenure)) {
-          lock.watch(holder);
-          this.#ahead.restFor(holder.tenure, this.#now());
-        }
+        if (records.canPeek && others.isMember(holder.tenure)) lock.watch(holder);
       } else if (standing && lock.contest(standing.node, tenure.side - standing.side, holder.isTaken === true)) {
         asked.push({ key, holder });
       }
       if (standing?.kind !== "over") lock.foundHolder(standing?.node);
     }
-    await this.#write(taken, term, isAhead);
+    await this.#write(taken, term);
     for (const shards of Map.groupBy(asked, ({ holder }) => `${holder.tenure} ${holder.term}`).values()) {
       const keys = shards.map(({ key }) => key);
       await others.ask((shards[0] as (typeof shards)[number]).holder, keys);
     }
   }
 
-  async #write(taken: ReadonlyMap<ShardLock, Change>, term: Term, isAhead: boolean): Promise<void> {
+  async #write(taken: ReadonlyMap<ShardLock, Change>, term: Term): Promise<void> {
     if (term.isOver || taken.size === 0) return;
-    const sentAt = this.#now();
     for (const lock of taken.keys()) lock.writing();
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
     const writing = this.#context.records.commit([...taken.values()]);
@@ -414,8 +431,6 @@ export class ShardLocks {
         lock.announce({ version, isApplied: results.then((each) => each[at] === true && !term.isOver) });
     }
     const areWritten = await writing;
-    if (isAhead) this.#ahead.wroteAhead(taken.size, this.#now() - sentAt, this.#now());
-    else this.#ahead.wroteOnDemand(this.#now() - sentAt);
     for (const [at, [lock, { version }]] of [...taken].entries()) {
       if (areWritten[at] && !term.isOver) lock.acquired(term, version + 1);
     }

@@ -1,4 +1,5 @@
 import type { RecordId, Store, StoredRecord } from "@rollcall/core/store";
+import { lacks } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext, ActorServices, StoreExplanation } from "../../kernel/index.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { StoreQueue } from "../io/store-queue.js";
@@ -154,6 +155,7 @@ export class StoreSession {
       records: this.#shards,
       tenure: this.tenure,
       others: this.#others,
+      isLeaving: () => this.#isLeaving(),
       types: () => this.tenants.size,
       handover: context.handover,
       mayHaveRival: () => this.#mayHaveRival(),
@@ -417,6 +419,12 @@ export class StoreSession {
   #mismatch(): string | undefined {
     const mismatches = Array.from(this.#agreements.values(), ({ problem }) => problem);
     return this.requests.store.refusal?.message ?? mismatches.find((problem) => problem !== undefined);
+  }
+
+  #isLeaving(): boolean {
+    const { member, members, minorVersion, self } = this.#node;
+    if (member(self.id)?.status !== "leaving" || this.#mayHaveRival()) return false;
+    return ![...members()].some(({ node }) => lacks(minorVersion(node.id), "lockHandover"));
   }
 
   #mayHaveRival(): boolean {

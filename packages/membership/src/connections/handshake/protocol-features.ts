@@ -47,6 +47,10 @@ const FEATURES = Object.freeze({
   shardSets: 10,
   /** Stored actors have tasks. */
   tasks: 11,
+  /** The next owner of a shard asks the previous owner for its lock. */
+  lockHandover: 11,
+  /** One claim or grant can be about many types. */
+  typeLists: 12,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

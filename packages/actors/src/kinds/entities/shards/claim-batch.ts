@@ -17,7 +17,7 @@ type Rows = [claims: number[], grants: number[], floors: number[]];
  * The messages about one type to one node, in lists of numbers. All claims of one turn have the same view. A message
  * about several shards is in the last list, which nodes before protocol 1.10 ignore.
  */
-type Batch = [type: string, view: string, ...Rows, sets: [shards: Uint8Array, ...Rows][]];
+type Batch = [type: string, view: string, ...Rows, sets: [shards: Buffer, ...Rows][]];
 
 /**
  * Encodes the messages about one type, and combines equal messages into sets.
@@ -33,6 +33,17 @@ export function writeBatch(type: string, messages: ShardMessages, hasSets: boole
     else for (const each of alike) addTo(batch, ...each);
   }
   return batch;
+}
+
+/** Joins the batches that differ only in their types. Such a batch begins with the list of its types. */
+export function joinTypes(batches: readonly Batch[]): readonly unknown[][] {
+  if (batches.length === 1) return batches;
+  const contentOf = ([, view, claims, grants, floors, sets]: Batch) =>
+    [view, claims, grants, floors, ...sets.flatMap(([bits, ...rows]) => [bits.toString("base64"), ...rows])].join(" ");
+  return Array.from(Map.groupBy(batches, contentOf).values(), (alike) => [
+    alike.map(([type]) => type),
+    ...(alike[0] as Batch).slice(1),
+  ]);
 }
 
 /** Messages with the same key can become one. Undefined for a message that stops actors, or that names a state. */

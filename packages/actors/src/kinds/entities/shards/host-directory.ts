@@ -13,8 +13,6 @@ import { fromBits, toBits } from "./shard-set.js";
 import { VacatedShards } from "./vacated-shards.js";
 
 const RESOLVED = Promise.resolve();
-/** A new host claims its shards at once if at most so many members may be about to become hosts, too. */
-const FEW_UNKNOWN = 8;
 
 /** What a hosting node tells the others. */
 export interface HostingOptions {
@@ -35,8 +33,6 @@ export class HostDirectory {
   resting: ReadonlySet<string> = new Set();
   /** Ids of the resting hosts that serve no calls, not even until their shards have moved. */
   cordoned: ReadonlySet<string> = new Set();
-  /** Whether this node is a new host that is still learning of other new hosts. It claims no shard meanwhile. */
-  isGathering = false;
   readonly vacated: VacatedShards;
   readonly #services: ActorServices;
   readonly #tables: OwnerTables;
@@ -142,10 +138,9 @@ export class HostDirectory {
   /**
    * Lets this node own entities as soon as it knows the other owners. Before that, it would claim all shards.
    *
-   * @param onGathered is called when {@link isGathering} ends
    * @returns a function that withdraws this node as a host
    */
-  host({ capacity, spareMs, zone = "" }: HostingOptions, onOffered: () => void, onGathered: () => void): () => void {
+  host({ capacity, spareMs, zone = "" }: HostingOptions, onOffered: () => void): () => void {
     let isOver = false;
     const tag = new HostTag(this.#services, hostsKey(this.#type), `${this.#rules}:${capacity}:${zone}`, spareMs);
     void this.#services.caughtUp().then(() => {
@@ -153,7 +148,6 @@ export class HostDirectory {
       if (isOver || member === undefined) return;
       this.refresh();
       this.#tag = tag;
-      if (!this.isGathering && this.#unknownMembers() > FEW_UNKNOWN) void this.#gather().then(onGathered);
       tag.follow(this.#seating.preview(this.#hosts, { member, capacity, zone: zone || undefined, seatTag: "spare" }));
       onOffered();
     });
@@ -180,28 +174,6 @@ export class HostDirectory {
   nextOwnerOf(shard: number): UniqueNode | undefined {
     const keeper = this.#keepers.get(shard);
     return keeper === undefined || keeper.id === this.#services.node.self.id ? this.#placedOn(shard) : keeper;
-  }
-
-  /** The number of other members that are up, and are not known to host the type. */
-  #unknownMembers(): number {
-    const { members, self } = this.#services.node;
-    const hosts = this.#services.advertised(hostsKey(this.#type));
-    return [...members()].filter(({ node, status }) => status === "up" && node.id !== self.id && !hosts.has(node.id))
-      .length;
-  }
-
-  /**
-   * Asks the members for their tags until that finds no further host. Nodes that become up together know none of each
-   * other as hosts. Each would claim all shards from all members, and claim anew with each tag that arrives.
-   */
-  async #gather(): Promise<void> {
-    this.isGathering = true;
-    let unknown = this.#unknownMembers();
-    for (let before = Infinity; unknown > 0 && unknown < before; unknown = this.#unknownMembers()) {
-      before = unknown;
-      await this.#services.caughtUp();
-    }
-    this.isGathering = false;
   }
 
   #placedOn(shard: number): UniqueNode | undefined {

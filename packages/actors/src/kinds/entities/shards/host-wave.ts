@@ -1,0 +1,75 @@
+import { Waits } from "@rollcall/membership/internal";
+import type { ActorServices } from "../../../kernel/index.js";
+
+/** A node advertises this key while it hosts a type, and has not offered to own its shards yet. */
+const ARRIVING_KEY = "$arriving";
+/** The longest wait for other hosts, and the longest time for which they wait for this node. In milliseconds. */
+const WAVE_MS = 10_000;
+
+/**
+ * Lets hosts that start together learn of each other before they claim their shares. Otherwise each host would claim
+ * shards that it loses to the next one, and the competing claims would split the sets of all types into single shards.
+ * No call waits for a wave, because a shard with a call is claimed at once.
+ */
+export class HostWave {
+  /** Resolves when the present wave is over. */
+  pending: Promise<void> | undefined;
+  readonly #services: ActorServices;
+  readonly #waits: Waits;
+  readonly #arriving = new Set<string>();
+  #endTag: (() => void) | undefined;
+
+  constructor(services: ActorServices) {
+    this.#services = services;
+    this.#waits = new Waits(services.node.clock);
+    services.onChange(() => this.#waits.check());
+    services.onAdvertised(ARRIVING_KEY, () => this.#waits.check());
+    services.onStop(() => this.#waits.end());
+  }
+
+  /** Asks the other new hosts to wait for this node, until {@link arrived}. */
+  announce(type: string): void {
+    if (this.#arriving.add(type).size > 1) return;
+    const endTag = this.#services.advertise(ARRIVING_KEY, "yes");
+    this.#endTag = endTag;
+    void this.#services.caughtUp().then(async () => {
+      if (await this.#waits.holds(() => this.#endTag !== endTag, WAVE_MS)) return;
+      for (const each of this.#arriving) this.arrived(each);
+    });
+  }
+
+  /** This node has offered to own shards of the type, or will not. */
+  arrived(type: string): void {
+    if (!this.#arriving.delete(type) || this.#arriving.size > 0) return;
+    const endTag = this.#endTag;
+    this.#endTag = undefined;
+    endTag?.();
+  }
+
+  /** Resolves when no other member is joining, or about to offer itself as a host. */
+  over(): Promise<void> {
+    this.pending ??= this.#gather().finally(() => {
+      this.pending = undefined;
+    });
+    return this.pending;
+  }
+
+  async #gather(): Promise<void> {
+    const { clock } = this.#services.node;
+    const until = clock.now() + WAVE_MS;
+    while (this.#awaitsMember() && clock.now() < until) {
+      if (!(await this.#waits.holds(() => !this.#awaitsMember(), until - clock.now()))) return;
+      // The tags of a member that has come up meanwhile may be unknown here.
+      await this.#services.caughtUp();
+    }
+  }
+
+  #awaitsMember(): boolean {
+    const { members, self } = this.#services.node;
+    const arriving = this.#services.advertised(ARRIVING_KEY);
+    return [...members()].some(
+      ({ node: { id }, reachability, status }) =>
+        id !== self.id && reachability === "reachable" && (status === "joining" || arriving.has(id)),
+    );
+  }
+}
