@@ -1,14 +1,13 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { basename } from "node:path";
+import { createInterface } from "node:readline";
 import type { Request, Response } from "./child-main.ts";
+import { processUs } from "./usage.ts";
 
 const MAIN = new URL("child-main.ts", import.meta.url);
 const CALL_TIMEOUT_MS = 120_000;
 /** Time for a normal exit, which may write a profile. */
 const EXIT_TIMEOUT_MS = 10_000;
-/** Linux counts processor time in hundredths of a second. */
-const TICK_US = 10_000;
 
 type Remote<Module> = {
   readonly [Name in keyof Module]: Module[Name] extends (...args: infer Args) => infer Result
@@ -22,6 +21,8 @@ interface ForkOptions {
   /** For Node.js. */
   readonly flags?: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
+  /** Receives each line of stderr, which is otherwise printed. */
+  readonly onLog?: (line: string) => void;
 }
 
 const running = new Set<ChildProcess>();
@@ -45,31 +46,33 @@ export class Child<Module = unknown> {
         this.#request(name, args),
   });
   readonly pid: number;
+  /** Resolves with the exit code, or with the signal that ended the process. */
+  readonly exited: Promise<number | NodeJS.Signals>;
   readonly #name: string;
   readonly #process: ChildProcess;
-  readonly #exited: Promise<void>;
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
   #requests = 0;
 
-  constructor(module: URL, { label, flags = [], env }: ForkOptions) {
+  constructor(module: URL, { label, flags = [], env, onLog }: ForkOptions) {
     const child = fork(MAIN, [module.href], {
-      stdio: ["ignore", "ignore", "inherit", "ipc"],
+      stdio: ["ignore", "ignore", onLog ? "pipe" : "inherit", "ipc"],
       serialization: "advanced",
       execArgv: [...flags],
       env: { ...process.env, ...env },
     });
     running.add(child);
+    if (onLog && child.stderr) createInterface(child.stderr).on("line", onLog);
     this.#process = child;
     this.pid = child.pid as number;
     this.#name = `process ${this.pid} (${label ?? basename(module.pathname)})`;
     if (process.env.NODE_OPTIONS?.includes("-prof")) console.log(`profiling ${this.#name}`);
     child.on("message", ({ id, result }: Response) => this.#pending.get(id)?.resolve(result));
-    this.#exited = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       child.once("exit", (code, signal) => {
         running.delete(child);
         const error = new Error(`The ${this.#name} ended with ${signal ?? code} during a call.`);
         for (const { reject } of this.#pending.values()) reject(error);
-        resolve();
+        resolve(signal ?? (code as number));
       });
     });
   }
@@ -93,7 +96,7 @@ export class Child<Module = unknown> {
   async end(): Promise<void> {
     if (this.#process.connected) this.#process.disconnect();
     const timer = setTimeout(() => this.signal("SIGKILL"), EXIT_TIMEOUT_MS);
-    await this.#exited;
+    await this.exited;
     clearTimeout(timer);
   }
 
@@ -139,8 +142,5 @@ export interface Broker {
 export async function processorUs(children: readonly Child[], broker?: Broker): Promise<number> {
   const each = await Promise.all(children.map((child) => child.processorUs()));
   const sum = each.reduce((total, us) => total + us);
-  if (broker === undefined) return sum;
-  // The fields after the name, which may itself contain spaces.
-  const fields = readFileSync(`/proc/${broker.pid}/stat`, "utf8").split(") ").at(-1)?.split(" ") ?? [];
-  return sum + (Number(fields[11]) + Number(fields[12])) * TICK_US;
+  return broker === undefined ? sum : sum + processUs(broker.pid);
 }
