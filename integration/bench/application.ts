@@ -1,124 +1,42 @@
-/** Measures an application with 30 types, lists, alarms and keyed calls, on PostgreSQL and with a heap of 256 MB. */
-import { setTimeout as pause } from "node:timers/promises";
-import pg from "pg";
-import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
-import { Fleet } from "./application/fleet.ts";
+/** Measures an HTTP service with 30 types as it starts, serves, deploys and stops, beside a stateless service on `pg`. */
+import { life } from "./application/parts/life.ts";
+import { rest } from "./application/parts/rest.ts";
+import { service } from "./application/parts/service.ts";
+import { together } from "./application/parts/together.ts";
+import { DATABASES, SIDES } from "./application/shop.ts";
 import { benchmark } from "./lib/benchmark.ts";
-import { flag, number, numbers, someOf } from "./lib/options.ts";
-import { inTurns } from "./lib/rounds.ts";
-import { spread } from "./lib/statistics.ts";
-import { Table } from "./lib/table.ts";
-import { verdicts } from "./lib/verdicts.ts";
+import { flag, number, numbers, oneOf, someOf } from "./lib/options.ts";
+import { useScratchFolder } from "./lib/scratch.ts";
 
-const TYPES = 30;
+const PARTS = ["service", "together", "life", "rest"] as const;
 const OPTIONS = {
-  only: someOf("parts to run", ["life", "deploy", "rest"]),
-  seconds: number("of load", { usual: 600, quick: 20 }),
-  rate: number("calls a second of each node", { usual: 200 }),
-  keys: number("of all types together", { usual: 150_000, quick: 15_000 }),
-  running: numbers("keys that run during the deploys that are compared", { usual: [3_000, 30_000], quick: [3_000] }),
-  rounds: number("of those deploys", { usual: 5, quick: 1 }),
-  quick: flag("20 seconds of load, and fewer keys"),
+  only: someOf("parts to run", PARTS),
+  sides: someOf("of service", SIDES),
+  database: oneOf("the stateless side and rest need postgres, which is the default", DATABASES),
+  rounds: number("of service and together", { usual: 3, quick: 1 }),
+  nodes: {
+    ...numbers("", { usual: [] }),
+    about: "sizes of the cluster (default: 3 for service; 10,20 for together; 1,3,6 for rest)",
+  },
+  rate: number("requests a second to all nodes together", { usual: 600, quick: 100 }),
+  keys: number("of all types together", { usual: 150_000, quick: 3_000 }),
+  cold: number("seconds of the first load in service", { usual: 20, quick: 2 }),
+  warming: number("seconds of the next phase; at most 5 if stateless", { usual: 30, quick: 0, canSkip: true }),
+  steady: number("seconds in which processor time is compared", { usual: 20, quick: 2, canSkip: true }),
+  after: number("seconds of load after a deploy", { usual: 10, quick: 1, least: 0 }),
+  idle: number("seconds without requests in together", { usual: 5, quick: 1 }),
+  seconds: number("of load in life, and up to 60 for each size in rest", { usual: 120, quick: 5 }),
+  quick: flag("one round with short phases, a low rate and few keys"),
 };
 
-/** Three nodes start, carry a load, are replaced, and lose a node. */
-async function life(url: string, keys: number, seconds: number, rate: number): Promise<void> {
-  await using fleet = new Fleet(url, { types: TYPES, keys });
-  const table = new Table("", ["s", "calls", "failed", "p99 ms", "slowest ms", "block ms", "heap MB", "peak RSS MB"]);
-  const writes = { least: 0, most: 0 };
-  const phase = async (name: string, work: () => Promise<unknown>) => {
-    const begun = performance.now();
-    await work();
-    const took = (performance.now() - begun) / 1_000;
-    const { added, blockedMs, calls, failures, maybeAdded, p99Ms, peakRssMb, slowestMs } = await fleet.take();
-    table.row(name, [took, calls, failures.length, p99Ms, slowestMs, blockedMs, await fleet.heapMb(), peakRssMb]);
-    writes.least += added;
-    writes.most += added + maybeAdded;
-    if (name !== "crash") verdicts.isSo(`${name}: ${failures[0] ?? "no call fails"}`, failures.length === 0);
-    verdicts.atMost(`${name}: peak RSS`, peakRssMb, 512, " MB");
-  };
-  // The load pauses between the phases, because the garbage collections that measure the heap would delay its calls.
-  const loaded = (work: () => Promise<unknown>) => async () => {
-    await fleet.load(rate);
-    await work();
-    await fleet.load(0);
-  };
-  const crash = () => fleet.endOldest("kill").then(() => fleet.add("2"));
-  await phase("start", () => Promise.all([fleet.add(), fleet.add(), fleet.add()]));
-  await phase(
-    "load",
-    loaded(() => pause(seconds * 1_000)),
-  );
-  await phase(
-    "deploy",
-    loaded(() => fleet.deploy("2").then(() => pause(20_000))),
-  );
-  await phase(
-    "crash",
-    loaded(() => crash().then(() => pause(20_000))),
-  );
-  await phase("read all keys", async () => {
-    const sum = await fleet.callAll();
-    verdicts.isSo(
-      `${writes.least} writes were confirmed, and ${sum} are stored`,
-      writes.least <= sum && sum <= writes.most,
-    );
-  });
-  table.print();
-}
-
-/** The processor time from the start of the first new node until all keys run again. */
-async function deployMs(url: string, types: number, keys: number): Promise<number> {
-  await using fleet = new Fleet(url, { types, keys });
-  await Promise.all([fleet.add(), fleet.add(), fleet.add()]);
-  await fleet.callAll("add");
-  await fleet.take();
-  const before = await fleet.processorMs();
-  await fleet.load(20);
-  await fleet.deploy("2");
-  await fleet.load(0);
-  const [movedMs, { blockedMs, failures }] = [(await fleet.processorMs()) - before, await fleet.take()];
-  await fleet.callAll();
-  verdicts.isSo(`${types} types, ${keys} keys: ${failures[0] ?? "no call fails"}`, failures.length === 0);
-  verdicts.report("longest block of an event loop", blockedMs, " ms");
-  verdicts.report("processor time until the last old node has left", movedMs, " ms");
-  return (await fleet.processorMs()) - before;
-}
-
-/** What the database sees of nodes that run a few keys of each type, and get no calls. */
-async function rest(url: string, seconds: number): Promise<void> {
-  await using fleet = new Fleet(url, { types: TYPES, keys: 10 * TYPES });
-  const table = new Table("nodes at rest", ["connections", "transactions/s", "WAL B/s", "% of a core", "heap MB"]);
-  const client = new pg.Client(url);
-  await client.connect();
-  const read = async () => {
-    const { rows } = await client.query<Record<"connections" | "transactions" | "wal", number>>(
-      `SELECT numbackends - 1 AS connections, (xact_commit + xact_rollback)::float AS transactions,
-        (pg_current_wal_insert_lsn() - '0/0')::float AS wal FROM pg_stat_database WHERE datname = current_database()`,
-    );
-    return { ...(rows[0] as (typeof rows)[0]), processor: (await fleet.processorMs()) / 10 };
-  };
-  for (const size of [1, 3, 6]) {
-    while (fleet.nodes.length < size) await fleet.add();
-    await fleet.callAll();
-    await pause(15_000);
-    const [before, after] = [await read(), await pause(seconds * 1_000).then(read)];
-    const rates = (["transactions", "wal", "processor"] as const).map((name) => (after[name] - before[name]) / seconds);
-    table.row(`${size}`, [after.connections, ...rates, await fleet.heapMb()]);
-  }
-  await client.end();
-  table.print();
-}
-
-await benchmark(OPTIONS, async ({ keys, only = ["life", "deploy", "rest"], rate, rounds, running, seconds }) => {
-  await using server = await PostgresServer.start(await findPostgres(), { fsync: "on" });
-  if (only.includes("rest")) await rest(server.url(), Math.min(seconds, 60));
-  for (const count of only.includes("deploy") ? running : []) {
-    const measure = async (types: number) => ({ ms: await deployMs(server.url(), types, count) });
-    const measured = await inTurns({ one: 1, many: TYPES }, rounds, measure);
-    measured.print(`${count} keys`, { "processor ms": "ms" });
-    const title = `processor time of a deploy with ${TYPES} types (rounds: ${spread(measured.ratios("many", "one", "ms"))})`;
-    verdicts.atMost(title, measured.ratio("many", "one", "ms"), 2, " × one type");
-  }
-  if (only.includes("life")) await life(server.url(), keys, seconds, rate);
+await benchmark(OPTIONS, async ({ database = "postgres", nodes, only = PARTS, sides = SIDES, ...others }) => {
+  useScratchFolder();
+  const possible = sides.filter((side) => side === "rollcall" || database === "postgres");
+  const options = { ...others, database, sides: possible };
+  const sizes = (...usual: number[]) => (nodes.length > 0 ? nodes : usual);
+  if (database !== "postgres") console.log("The stateless side and the part rest run only on postgres.");
+  if (only.includes("service")) for (const size of sizes(3)) await service(size, options);
+  if (only.includes("together")) for (const size of sizes(10, 20)) await together(size, options);
+  if (only.includes("life")) await life(options);
+  if (only.includes("rest") && database === "postgres") await rest(sizes(1, 3, 6), Math.min(options.seconds, 60));
 });

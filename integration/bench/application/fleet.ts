@@ -1,100 +1,125 @@
-import { randomUUID } from "node:crypto";
-import { type Child, Processes, processorUs } from "../lib/processes.ts";
-import type * as Node from "./node.ts";
+import { get } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
+import { Child } from "../lib/processes.ts";
+import { peakRssMb } from "../lib/usage.ts";
+import { HttpClient } from "./http-client.ts";
+import type * as Rollcall from "./nodes/rollcall.ts";
+import type * as Stateless from "./nodes/stateless.ts";
+import type { DatabaseAddress, Side } from "./shop.ts";
 
-const NODE = new URL("node.ts", import.meta.url);
-/** The heap that Node.js chooses in a container of 512 MB. */
-const FLAGS = ["--max-old-space-size=256", "--max-semi-space-size=1", "--expose-gc"];
-/** A request to a child has a time limit. */
-const READ_AT_ONCE = 10_000;
+/** The heap that Node.js chooses in a container of 512 MB, and the flag that {@link Fleet.heapMb} needs. */
+export const SMALL_HEAP = ["--max-old-space-size=256", "--max-semi-space-size=1", "--expose-gc"];
 
-type Figures = ReturnType<typeof Node.take>;
+const PROBE_MS = 200;
+const READY_TIMEOUT_MS = 90_000;
+/** As in Kubernetes. */
+const KILL_AFTER_MS = 30_000;
 
-/** The nodes of one application. */
+type Node = Child<typeof Rollcall | typeof Stateless>;
+
+/** The processes of one application, and their load balancer. */
 export class Fleet implements AsyncDisposable {
-  readonly name = `bench-${randomUUID().slice(0, 8)}`;
-  readonly nodes: Child<typeof Node>[] = [];
-  readonly #processes = new Processes();
-  readonly #url: string;
-  readonly #shape: Node.Shape;
-  /** Of the nodes that have ended since the last {@link take}. */
-  readonly #ended: Figures[] = [];
-  #correctionUs = 0;
-  #perSecond = 0;
+  readonly #database: DatabaseAddress;
+  readonly #module: URL;
+  readonly #flags: readonly string[];
+  /** From the oldest to the newest. */
+  readonly #running = new Set<Node>();
+  #balanced: { readonly node: Node; readonly client: HttpClient }[] = [];
+  #turn = 0;
+  readonly #exits: (number | string)[] = [];
+  readonly #logged: string[] = [];
 
-  constructor(url: string, shape: Node.Shape) {
-    this.#url = url;
-    this.#shape = shape;
+  constructor({ kind, url }: DatabaseAddress, side: Side, flags: readonly string[] = []) {
+    this.#database = { kind, url };
+    this.#module = new URL(`nodes/${side}.ts`, import.meta.url);
+    this.#flags = flags;
   }
 
-  async add(version = "1"): Promise<void> {
-    const node = this.#processes.fork<typeof Node>(NODE, { flags: FLAGS });
-    const loadingUs = await node.processorUs();
-    this.#correctionUs -= loadingUs;
-    await node.call.start(this.name, this.#url, this.#shape, version);
-    if (this.#perSecond > 0) await node.call.beginLoad(this.#perSecond);
-    this.nodes.push(node);
+  /** Starts a node, and waits for its `/ready`. @returns undefined if the node has ended, or was killed as too late */
+  async add(version = "1"): Promise<HttpClient | undefined> {
+    const node: Node = new Child(this.#module, { flags: this.#flags, onLog: (line) => this.#logged.push(line) });
+    this.#running.add(node);
+    void node.exited.then((exit) => {
+      this.#withdraw(node);
+      if (this.#running.delete(node)) this.#exits.push(exit);
+    });
+    using _deadline = setTimeout(() => node.signal("SIGKILL"), READY_TIMEOUT_MS);
+    // The exit code and the log report a failed start.
+    const endpoints = await node.call.start(this.#database, version).catch(() => undefined);
+    if (endpoints === undefined) return undefined;
+    while (this.#running.has(node) && !(await succeeds(endpoints.readyUrl))) await pause(PROBE_MS);
+    if (!this.#running.has(node)) return undefined;
+    const client = new HttpClient(endpoints.port);
+    this.#balanced.push({ node, client });
+    return client;
   }
 
-  /** @param perSecond for each node. 0 ends the load */
-  async load(perSecond: number): Promise<void> {
-    this.#perSecond = perSecond;
-    await Promise.all(this.nodes.map(({ call }) => (perSecond > 0 ? call.beginLoad(perSecond) : call.endLoad())));
+  /** Starts the missing nodes at once. */
+  async growTo(size: number): Promise<void> {
+    await Promise.all(Array.from({ length: size - this.#running.size }, () => this.add()));
   }
 
+  /** The ready nodes take turns. */
+  next(): HttpClient | undefined {
+    return this.#balanced[this.#turn++ % this.#balanced.length]?.client;
+  }
+
+  /** Replaces one node at a time. It ends early if a new node does not become ready. */
   async deploy(version: string): Promise<void> {
-    for (let left = this.nodes.length; left > 0; left--) {
-      await this.add(version);
-      await this.endOldest("leave");
+    for (const old of [...this.#running]) {
+      if ((await this.add(version)) === undefined) return;
+      await this.#stop(old);
     }
   }
 
-  /** A node that is killed first ends its own calls, so that their outcomes are known. */
-  async endOldest(how: "leave" | "kill"): Promise<void> {
-    const node = this.nodes.shift() as Child<typeof Node>;
-    await (how === "leave" ? node.call.leave() : node.call.endLoad());
-    this.#ended.push(await node.call.take());
-    this.#correctionUs += await node.processorUs();
-    if (how === "kill") node.signal("SIGKILL");
-    await node.end();
+  async stopAll(): Promise<void> {
+    await Promise.all([...this.#running].map((node) => this.#stop(node)));
   }
 
-  /** Calls each key. @returns the sum of the results */
-  async callAll(method: "read" | "add" = "read"): Promise<number> {
-    const { call } = this.nodes[0] as Child<typeof Node>;
-    const { keys } = this.#shape;
-    let sum = 0;
-    for (let at = 0; at < keys; at += READ_AT_ONCE)
-      sum += await call.callAll(method, at, Math.min(at + READ_AT_ONCE, keys));
-    return sum;
-  }
-
-  /** Of all nodes that have ever run, without the loading of their modules. */
-  async processorMs(): Promise<number> {
-    return ((await processorUs(this.nodes)) + this.#correctionUs) / 1_000;
+  /** Kills the oldest nodes, by default all. Their exits are not reported. */
+  async kill(count = this.#running.size): Promise<void> {
+    const nodes = [...this.#running].slice(0, count);
+    for (const node of nodes) {
+      this.#running.delete(node);
+      this.#withdraw(node);
+      node.signal("SIGKILL");
+    }
+    await Promise.all(nodes.map(({ exited }) => exited));
   }
 
   /** The largest heap after a garbage collection. */
   async heapMb(): Promise<number> {
-    return Math.max(...(await Promise.all(this.nodes.map(({ call }) => call.heapBytes())))) / 1e6;
+    return Math.max(...(await Promise.all([...this.#running].map(({ call }) => call.heapBytes())))) / 1e6;
   }
 
-  /** The sums of the counts, and the figures of the worst node, since the last call. */
-  async take(): Promise<Figures> {
-    const all = [...this.#ended.splice(0), ...(await Promise.all(this.nodes.map(({ call }) => call.take())))];
-    return all.reduce((one, other) => ({
-      calls: one.calls + other.calls,
-      added: one.added + other.added,
-      maybeAdded: one.maybeAdded + other.maybeAdded,
-      failures: [...one.failures, ...other.failures],
-      p99Ms: Math.max(one.p99Ms, other.p99Ms),
-      slowestMs: Math.max(one.slowestMs, other.slowestMs),
-      blockedMs: Math.max(one.blockedMs, other.blockedMs),
-      peakRssMb: Math.max(one.peakRssMb, other.peakRssMb),
-    }));
+  /** Of the largest running node. */
+  peakRssMb(): number {
+    return Math.max(0, ...[...this.#running].map(({ pid }) => peakRssMb(pid)));
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#processes[Symbol.asyncDispose]();
+  /** The exit codes and the lines of stderr since the last call. */
+  take(): { exits: (number | string)[]; logged: string[] } {
+    return { exits: this.#exits.splice(0), logged: this.#logged.splice(0) };
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.kill();
+  }
+
+  async #stop(node: Node): Promise<void> {
+    this.#withdraw(node);
+    node.signal("SIGTERM");
+    using _deadline = setTimeout(() => node.signal("SIGKILL"), KILL_AFTER_MS);
+    await node.exited;
+  }
+
+  #withdraw(node: Node): void {
+    this.#balanced = this.#balanced.filter((each) => each.node !== node);
+  }
+}
+
+function succeeds(url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    get(url, (response) => resolve(response.resume().statusCode === 200)).on("error", () => resolve(false));
+  });
 }

@@ -1,0 +1,24 @@
+/** What the nodes, the client and the stored data of the application have in common. Accounts are numbered from 0. */
+
+export const SYSTEM = "shop";
+export const TYPES = 30;
+export const SIDES = ["stateless", "rollcall"] as const;
+export const DATABASES = ["postgres", "mysql", "mongodb"] as const;
+/** Ends each response, so that the client needs no HTTP parser. */
+export const END = "$";
+
+export type Side = (typeof SIDES)[number];
+export type DatabaseKind = (typeof DATABASES)[number];
+/** `addOnce` has an idempotency key. The stateless side has only `read` and `add`. */
+export type Action = "read" | "add" | "addOnce" | "post" | "remind";
+
+export interface DatabaseAddress {
+  readonly kind: DatabaseKind;
+  readonly url: string;
+}
+
+const ABOUT = "x".repeat(100);
+
+export const typeOf = (account: number) => `type${account % TYPES}`;
+export const keyOf = (account: number) => `customer-${account}`;
+export const profileAt = (at: number) => ({ at, about: ABOUT });

@@ -1,0 +1,66 @@
+import { sum } from "../lib/statistics.ts";
+import { verdicts } from "../lib/verdicts.ts";
+import type { Fleet } from "./fleet.ts";
+import type { HttpClient } from "./http-client.ts";
+import type { Request, Workload } from "./workloads.ts";
+
+const CALLERS = 64;
+
+/** Sends requests to a fleet, and records their outcomes. */
+export class Traffic {
+  readonly #fleet: Fleet;
+  readonly #latenciesMs: number[] = [];
+  readonly #failures: string[] = [];
+  /** By account. */
+  readonly #additions = new Map<number, { sent: number; confirmed: number }>();
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+  }
+
+  async send(client: HttpClient | undefined, { account, action }: Request, dueAt = performance.now()): Promise<void> {
+    const failure = client === undefined ? "no ready node" : await client.get(`/${action}/${account}`);
+    this.#latenciesMs.push(performance.now() - dueAt);
+    if (failure !== undefined) this.#failures.push(failure);
+    if (action !== "add" && action !== "addOnce") return;
+    const { confirmed = 0, sent = 0 } = this.#additions.get(account) ?? {};
+    this.#additions.set(account, { sent: sent + 1, confirmed: confirmed + Number(failure === undefined) });
+  }
+
+  /** An open loop: sends at random times until `during` has ended, and then waits for the responses. */
+  async load(workload: Workload, perSecond: number, during: () => Promise<unknown>): Promise<void> {
+    const sent: Promise<void>[] = [];
+    const gapMs = () => (-1_000 / perSecond) * Math.log(1 - Math.random());
+    let dueAt = performance.now();
+    const ticks = setInterval(() => {
+      for (const now = performance.now(); dueAt <= now; dueAt += gapMs()) {
+        sent.push(this.send(this.#fleet.next(), workload(), dueAt));
+      }
+    }, 1);
+    await during().finally(() => clearInterval(ticks));
+    await Promise.all(sent);
+  }
+
+  async readAll(accounts: number): Promise<void> {
+    let next = 0;
+    const caller = async () => {
+      while (next < accounts) await this.send(this.#fleet.next(), { action: "read", account: next++ });
+    };
+    await Promise.all(Array.from({ length: CALLERS }, caller));
+  }
+
+  /** The outcomes since the last call. Failed requests have a latency, too. */
+  take(): { latenciesMs: number[]; failures: string[] } {
+    return { latenciesMs: this.#latenciesMs.splice(0), failures: this.#failures.splice(0) };
+  }
+
+  /** Each stored count has to lie between the confirmed and the sent additions of its account. */
+  async judgeWrites(title: string, storedCounts: (accounts: number[]) => Promise<number[]>): Promise<void> {
+    const counts = await storedCounts([...this.#additions.keys()]);
+    const all = [...this.#additions.values()].map((additions, at) => ({ ...additions, stored: counts[at] ?? 0 }));
+    const lost = sum(all.map(({ confirmed, stored }) => Math.max(0, confirmed - stored)));
+    const doubled = sum(all.map(({ sent, stored }) => Math.max(0, stored - sent)));
+    const total = sum(all.map(({ confirmed }) => confirmed));
+    verdicts.isSo(`${title}: ${total} writes confirmed, ${lost} lost, ${doubled} applied twice`, lost + doubled === 0);
+  }
+}
