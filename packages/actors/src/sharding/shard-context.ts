@@ -120,12 +120,8 @@ export class ShardContext implements OwnershipMachineContext {
     // cannot be sent.
     if (message.kind === "grant" && states.size > 0) states.lose([...states.names]);
     if (message.kind === "grant") inheritance?.granted(to);
-    host.protocol.send(
-      to,
-      host.type.name,
-      number,
-      numbers.length === 1 ? message : { ...message, slots: [...numbers] },
-    );
+    const isSet = numbers.length > 1 || (message.kind === "claim" && !message.active && this.#isBulk);
+    host.protocol.send(to, host.type.name, number, isSet ? { ...message, slots: [...numbers] } : message);
   }
 
   start(): void {
@@ -134,6 +130,13 @@ export class ShardContext implements OwnershipMachineContext {
 
   stop(): void {
     this.#shard.move.begin();
+  }
+
+  /** Whether the claim is no reason to stop actors. The owner paces such a claim, or asks for a claim of each shard. */
+  get #isBulk(): boolean {
+    const { calls, host, numbers } = this.#shard;
+    const isUnused = calls.size === 0 && (numbers.length > 1 || host.type.workers === undefined);
+    return isUnused && !this.isClaimedSingly && host.protocol.askSingly !== undefined;
   }
 
   #awaitTurnToStop(): void {
@@ -148,8 +151,7 @@ export class ShardContext implements OwnershipMachineContext {
   #mayTakeOver(owner = ""): boolean {
     const { calls, host, numbers } = this.#shard;
     if (host.type.isResting?.(owner)) return true;
-    // Do not limit a claim of several shards. The owner paces that claim, or asks for a claim of each shard.
-    if (numbers.length > 1 && !this.isClaimedSingly && host.protocol.allAskSingly?.()) return true;
+    if (this.#isBulk && host.protocol.allAskSingly?.()) return true;
     if (numbers.length > 1) {
       host.takeovers.enqueue(this.#shard);
       return false;

@@ -248,11 +248,12 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const { clock, self } = this.services.node;
     const now = clock.now();
     const preVote = this.delays?.state;
-    const parts = shards.flatMap((shard) => this.table.divide(shard, this.#choose));
+    const parts = shards.flatMap((shard) => (this.#isDormant(shard) ? shard : this.#divide(shard)));
     this.#step(parts, (shard) => {
-      const chosen = this.#choose(shard.number);
+      const isDormant = this.#isDormant(shard);
+      const chosen = isDormant ? shard.move.owner : this.#choose(shard.number);
       const next = this.isLeaving && chosen === self.id ? undefined : chosen;
-      shard.inheritance?.chosen(chosen, now);
+      shard.inheritance?.chosen(isDormant ? undefined : chosen, now);
       shard.move.choose(next);
       this.delays?.decide(shard, next, preVote);
       shard.machine.review(shard.move.owner, this.#others, now, this.#view);
@@ -318,6 +319,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** Takes a call for an actor that does not run, or is stopping. */
   deliver(shard: Shard, name: string, held: HeldCall): void {
     this.type.choices();
+    // The shard may have been split off a dormant object.
+    if (shard.machine.phase === "idle" && !shard.move.isChosen(this.#choose(shard.number))) shard.review();
     shard.calls.take(name, held);
     const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
     if (isUnclaimed || this.takeovers.isWaiting(shard)) shard.update((machine, now) => machine.proceed(now));
@@ -403,12 +406,29 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   readonly #choose = (number: number): string | undefined => (this.#isUnclaimed ? undefined : this.type.choose(number));
 
+  /** Whether this node would claim none of these shards now, so that it need not follow their placement. */
+  #isDormant({ machine, numbers }: Shard): boolean {
+    return numbers.length > 1 && machine.phase === "idle" && (this.isLeaving || this.type.mayClaim?.() === false);
+  }
+
+  /** Splits a shared object by the chosen owners, unless that has been done for the present choices. */
+  #divide(shard: Shard): Shard[] {
+    if (shard.dividedFor === this.#choices) return [shard];
+    const parts = this.table.divide(shard, this.#choose);
+    for (const part of parts) part.dividedFor = this.#choices;
+    return parts;
+  }
+
   /**
    * Reviews only the shards whose chosen owner may have changed. Each shard that stays on its node for a while changes
    * the choices, but does not affect the other thousand shards.
    */
   #reviewChoices(): void {
-    const mayMove = ({ move, number, numbers }: Shard) => numbers.length > 1 || !move.isChosen(this.#choose(number));
+    const mayMove = (shard: Shard) => {
+      const { machine, move, number, numbers } = shard;
+      if (numbers.length > 1) return !this.#isDormant(shard);
+      return !move.isChosen(this.#choose(number)) || (machine.phase === "idle" && shard.acceptsCalls);
+    };
     this.reviewSlots([...this.table.distinct].filter(mayMove));
     this.delays?.review();
   }

@@ -53,6 +53,8 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
   readonly number: number;
   /** The shards for which this object stands, beginning with {@link number}. Empty once it is merged away. */
   numbers: number[];
+  /** @internal The choices of the type by which all these shards have the same owner. */
+  dividedFor: unknown;
   readonly machine: OwnershipMachine;
   readonly residents = new Map<string, Activation>();
   readonly states: ShardStates;

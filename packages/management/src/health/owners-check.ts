@@ -5,7 +5,7 @@ import { detached, sleep, systemClock } from "@rollcall/core";
 import type { CheckReport } from "../reports.js";
 
 /** After this time, the node is ready although calls may still wait for their owners. In milliseconds. */
-const DEADLINE_MS = 20_000;
+const DEADLINE_MS = 30_000;
 
 /** Holds a new node back until its calls can reach the owners of entities. Once that check has passed, it never fails. */
 export class OwnersCheck {

@@ -55,7 +55,7 @@ export class EntityHost {
     warnOfMisplacedStore(services.node, type, spec, args);
     this.#services = services;
     this.#exposesValues = spec.exposeValues === true;
-    let isGathered = false;
+    let isGathering = false;
     this.group = ownership.host({
       name: type,
       slots: SHARDS,
@@ -85,7 +85,7 @@ export class EntityHost {
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
-      mayClaim: () => isGathered && !services.shared.taskDrain.hasBegun,
+      mayClaim: () => !isGathering && !services.shared.taskDrain.hasBegun,
       workers: supervise && {
         settled: (shard) => this.#supervisor?.settled(shard),
         willFinish: (name) => this.#supervisor?.willFinish(name) === true,
@@ -96,9 +96,10 @@ export class EntityHost {
     const idle = new IdleEntities(this.group, idleMs, maxLive, context.heapShare);
     const gather = async () => {
       wave.arrived(type);
+      isGathering = true;
       await wave.over();
-      isGathered = true;
-      this.group.updateAll((machine, now) => machine.proceed(now));
+      isGathering = false;
+      nodes.replanned();
     };
     wave.announce(type);
     const host = new Host(services, {
@@ -106,7 +107,7 @@ export class EntityHost {
       offer: (onOffered) =>
         nodes.host({ capacity, zone, spareMs: spec.spareMs }, () => {
           onOffered();
-          if (!isGathered) void gather();
+          void gather();
         }),
     });
     this.withdraw = () => {

@@ -7,8 +7,6 @@ import { fromBits, toBits } from "./shards/shard-set.js";
 /** Topic of the messages about owners. */
 const TOPIC = "$entities";
 
-const RESOLVED = Promise.resolve();
-
 export interface EntityPeersListener {
   readonly receive: (from: string, type: string, messages: ShardMessages) => void;
   /** The calls of a node are in order again, after the owner of the shard has refused some. */
@@ -28,8 +26,6 @@ export class EntityPeers {
   readonly #absent = new Set<string>();
   /** Messages of this turn by node and type. */
   readonly #batches = new Map<string, Map<string, ShardMessages>>();
-  /** Whether the batches are sent without waiting for the end of the turn. */
-  #isDue = false;
 
   constructor(services: ActorServices, listener: EntityPeersListener) {
     this.#services = services;
@@ -70,14 +66,7 @@ export class EntityPeers {
 
   /** Sends the message of a shard together with the others of this turn. */
   readonly send = (to: string, type: string, shard: number, message: OwnershipMessage): void => {
-    const { node } = this.#services;
-    // Sets wait for the end of the turn, so that all types share one message. So do the plain grants of a leaving node,
-    // whose shards stop one after the other.
-    const isPlainGrant = message.kind === "grant" && message.holds === undefined && message.moves === 0;
-    const mayWait = message.slots !== undefined || (isPlainGrant && node.member(node.self.id)?.status === "leaving");
-    if (mayWait && this.#batches.size === 0) node.turns.later(() => this.#sendBatches());
-    if (!mayWait && !this.#isDue) void RESOLVED.then(() => this.#sendBatches());
-    this.#isDue ||= !mayWait;
+    if (this.#batches.size === 0) this.#services.node.turns.later(() => this.#sendBatches());
     const batch = this.#batches.get(to)?.get(type) ?? this.#beginBatch(to, type);
     const { slots: shards } = message;
     if (shards === undefined || !lacks(this.#services.node.minorVersion(to), "shardSets")) batch.push([shard, message]);
@@ -109,7 +98,6 @@ export class EntityPeers {
   #sendBatches(): void {
     const batches = [...this.#batches];
     this.#batches.clear();
-    this.#isDue = false;
     // Ignore failed sends: the machines repeat claims that get no grant.
     for (const [to, types] of batches) {
       const version = this.#services.node.minorVersion(to);

@@ -68,7 +68,7 @@ export class HostDirectory {
     const review = () => {
       if (this.#isStale) return;
       this.#isStale = true;
-      void RESOLVED.then(this.refresh);
+      services.node.turns.later(this.refresh);
     };
     this.vacated = new VacatedShards(services, type);
     this.#seating = new Seating(services.node.self.id);
@@ -104,8 +104,8 @@ export class HostDirectory {
   }
 
   /**
-   * Considers the changes of the cluster since the last call. Happens by itself after all changes of one message, which
-   * can be many when a node joins. Must be called before a decision about owners.
+   * Considers the changes of the cluster since the last call. Happens by itself once a turn, because a busy node
+   * reads many changes in one turn. Must be called before a decision about owners.
    *
    * @returns a number that changes with the owners
    */
@@ -158,7 +158,7 @@ export class HostDirectory {
     };
   }
 
-  /** Must be called when {@link plan} has changed. */
+  /** Must be called when {@link plan} has changed, or all shards need a review for another reason. */
   replanned(): void {
     this.#version++;
     this.#isStale = true;

@@ -3,8 +3,9 @@ import type { ActorServices } from "../../../kernel/index.js";
 
 /** A node advertises this key while it hosts a type, and has not offered to own its shards yet. */
 const ARRIVING_KEY = "$arriving";
-/** The longest wait for other hosts, and the longest time for which they wait for this node. In milliseconds. */
-const WAVE_MS = 10_000;
+/** How long hosts wait for the next member of a wave, and for the whole wave. In milliseconds. */
+const STEP_MS = 10_000;
+const LONGEST_WAVE_MS = 30_000;
 
 /**
  * Lets hosts that start together learn of each other before they claim their shares. Otherwise each host would claim
@@ -33,7 +34,7 @@ export class HostWave {
     const endTag = this.#services.advertise(ARRIVING_KEY, "yes");
     this.#endTag = endTag;
     void this.#services.caughtUp().then(async () => {
-      if (await this.#waits.holds(() => this.#endTag !== endTag, WAVE_MS)) return;
+      if (await this.#waits.holds(() => this.#endTag !== endTag, STEP_MS)) return;
       for (const each of this.#arriving) this.arrived(each);
     });
   }
@@ -56,20 +57,23 @@ export class HostWave {
 
   async #gather(): Promise<void> {
     const { clock } = this.#services.node;
-    const until = clock.now() + WAVE_MS;
-    while (this.#awaitsMember() && clock.now() < until) {
-      if (!(await this.#waits.holds(() => !this.#awaitsMember(), until - clock.now()))) return;
+    const until = clock.now() + LONGEST_WAVE_MS;
+    for (let awaited = this.#awaited(); awaited !== "" && clock.now() < until; awaited = this.#awaited()) {
+      if (!(await this.#waits.holds(() => this.#awaited() !== awaited, STEP_MS))) return;
       // The tags of a member that has come up meanwhile may be unknown here.
-      await this.#services.caughtUp();
+      if (this.#awaited() === "") await this.#services.caughtUp();
     }
   }
 
-  #awaitsMember(): boolean {
+  /** Changes whenever the wave makes progress, and is empty at its end. */
+  #awaited(): string {
     const { members, self } = this.#services.node;
     const arriving = this.#services.advertised(ARRIVING_KEY);
-    return [...members()].some(
-      ({ node: { id }, reachability, status }) =>
-        id !== self.id && reachability === "reachable" && (status === "joining" || arriving.has(id)),
+    const others = [...members()].filter(
+      ({ node, reachability }) => node.id !== self.id && reachability === "reachable",
     );
+    return others
+      .map(({ node, status }) => (status === "joining" || arriving.has(node.id) ? node.id + status : ""))
+      .join("");
   }
 }
