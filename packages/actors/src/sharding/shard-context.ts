@@ -120,7 +120,7 @@ export class ShardContext implements OwnershipMachineContext {
     // cannot be sent.
     if (message.kind === "grant" && states.size > 0) states.lose([...states.names]);
     if (message.kind === "grant") inheritance?.granted(to);
-    const isSet = numbers.length > 1 || (message.kind === "claim" && !message.active && this.#isBulk);
+    const isSet = numbers.length > 1 || (message.kind === "claim" && !message.active && this.isBulk);
     host.protocol.send(to, host.type.name, number, isSet ? { ...message, slots: [...numbers] } : message);
   }
 
@@ -133,7 +133,7 @@ export class ShardContext implements OwnershipMachineContext {
   }
 
   /** Whether the claim is no reason to stop actors. The owner paces such a claim, or asks for a claim of each shard. */
-  get #isBulk(): boolean {
+  get isBulk(): boolean {
     const { calls, host, numbers } = this.#shard;
     const isUnused = calls.size === 0 && (numbers.length > 1 || host.type.workers === undefined);
     return isUnused && !this.isClaimedSingly && host.protocol.askSingly !== undefined;
@@ -151,7 +151,7 @@ export class ShardContext implements OwnershipMachineContext {
   #mayTakeOver(owner = ""): boolean {
     const { calls, host, numbers } = this.#shard;
     if (host.type.isResting?.(owner)) return true;
-    if (this.#isBulk && host.protocol.allAskSingly?.()) return true;
+    if (this.isBulk && host.protocol.allAskSingly?.()) return true;
     if (numbers.length > 1) {
       host.takeovers.enqueue(this.#shard);
       return false;

@@ -324,8 +324,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
     shard.calls.take(name, held);
     const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
     if (isUnclaimed || this.takeovers.isWaiting(shard)) shard.update((machine, now) => machine.proceed(now));
-    else if (this.#deferred !== undefined && shard.calls.size === 1 && shard.machine.phase === "claiming") {
-      // Repeat the claim for the first waiting call. The owner may have deferred a claim that named several shards.
+    else if (shard.calls.size === 1 && shard.machine.phase === "claiming") {
+      // Repeat the claim for the first waiting call. The owner may have deferred the claim of an unused shard.
       shard.update((machine, now) => machine.askAgain(now));
     }
   }
@@ -457,6 +457,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, this.services.shared.shardDrain.givesUpAt));
     this.type.choices();
+    // Hosts that will leave, too, claim nothing.
+    this.#isUnclaimed = this.type.mayKeep?.() === true && this.type.hasSuccessor?.() === false;
     this.#reviewAll();
     for (const { move } of this.table.distinct) move.check();
     const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());

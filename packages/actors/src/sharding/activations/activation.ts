@@ -232,6 +232,7 @@ export class Activation {
     const { stored } = this;
     // Skip the stop hooks if the stored state could not be loaded, because no start hook has run.
     if (stored === undefined && host.type.storage?.store !== undefined) return;
+    if (!this.hasStopHook && !this.hasTasks && stored?.isAtRest) return;
     host.hooks.began(this);
     let goesOn = false;
     try {

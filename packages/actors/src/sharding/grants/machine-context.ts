@@ -10,6 +10,8 @@ export type OwnershipPhase = "idle" | "claiming" | "starting" | "active" | "stop
 
 export interface OwnershipMachineContext {
   readonly selfId: string;
+  /** @internal Whether no call waits for the claim, and it stops no actors. */
+  readonly isBulk?: boolean;
   readonly name: string;
   /** The states on this node. The result of a `pull` reaches the machine through `pulled`. */
   readonly states: Pick<HandoverStates, "generation" | "isArriving" | "moves" | "pull">;

@@ -18,6 +18,8 @@ const NO_REPEATS = { count: 0, nextAt: -Infinity };
 const LONGEST_RETRY = 4;
 /** The same for a shard of entities that waits for its grants. */
 const LONGEST_REPEAT = 16;
+/** A claim that no call waits for omits its first repetitions. */
+const SKIPPED_REPEATS = 3;
 
 /**
  * Decides whether this node runs a shard. Here, *the instance* means a singleton, or all entities of the shard.
@@ -434,7 +436,7 @@ export class OwnershipMachine {
     if (now < this.#repeats.nextAt) return false;
     const count = this.#repeats.count + 1;
     this.#repeats = { count, nextAt: now + backoffMs(count, retryMs, LONGEST_REPEAT * retryMs) };
-    return true;
+    return count > SKIPPED_REPEATS || this.#context.isBulk !== true;
   }
 
   #claimed(from: string, message: ClaimMessage, now: number): void {

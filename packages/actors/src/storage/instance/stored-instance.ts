@@ -129,6 +129,13 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return this.#type.sectionRules.hungTasks;
   }
 
+  /** @internal Whether a stop has nothing to commit, remove or send. It then needs neither the store nor the tenure. */
+  get isAtRest(): boolean {
+    const { contents } = this;
+    if ((this.#attempts ?? this.#sectionTasks ?? this.failure) !== undefined || this.isCommitting) return false;
+    return !contents.hasDraft() && !contents.hasAmendments && !contents.isBare && this.waiting === 0;
+  }
+
   /** @internal Whether a second or later attempt of a send is under way. */
   get isRepeatingSend(): boolean {
     return this.#sectionTasks?.isRepeatingSend === true;

@@ -218,6 +218,9 @@ export class StoreSession {
       requests: this.requests,
       owner: owner.name,
       onAside,
+      onWanted: () => {
+        for (const each of this.#agreements.values()) each.want();
+      },
       onPreparing: (isPreparing) => owner.host?.setPreparing?.(isPreparing),
       warmUp: () => this.#warmUp(owner),
       hasAccessRecord: this.#hasAccessRecord,

@@ -36,6 +36,8 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly hasAccessRecord?: boolean;
   /** Called when {@link StoreAgreement.isAside} has changed. */
   readonly onAside: () => void;
+  /** Has to call {@link StoreAgreement.want} for all types of the store. */
+  readonly onWanted: () => void;
 }
 
 /**
@@ -78,6 +80,7 @@ export class StoreAgreement {
     this.#timer = new DeadlineTimer(services.node.clock, (now) => this.#review(now));
     services.onAdvertised(offersKey(owner), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
+    void services.caughtUp().then(() => this.reviewSoon());
     this.reviewSoon();
   }
 
@@ -90,11 +93,18 @@ export class StoreAgreement {
     const { requests, services } = this.#context;
     const { clock } = services.node;
     if (requests.store.id === undefined) await this.#context.proofs.sign();
-    this.#wantedAt = Math.min(this.#wantedAt, clock.now());
+    this.#context.onWanted();
     this.#waiting ??= Promise.withResolvers();
     const { promise } = this.#waiting;
     this.#review(clock.now());
     await promise;
+  }
+
+  /** An actor of this node is about to load from the store. All its types then settle, with one message. */
+  want(): void {
+    if (this.#wantedAt < Infinity) return;
+    this.#wantedAt = this.#context.services.node.clock.now();
+    this.reviewSoon();
   }
 
   stop(): void {
@@ -133,10 +143,11 @@ export class StoreAgreement {
       return;
     }
     const { isSettled, tag } = this.#choose(this.#own, [...others.values()]);
-    const hasWaited = now >= this.#wantedAt + WAIT_MS;
+    const wantedAt = this.#wantedAt;
+    const hasWaited = now >= wantedAt + WAIT_MS;
     const isComplete = hasWaited || ![...others.values()].some(({ kind }) => kind === "asking");
     this.#expected = tag;
-    this.#isSettled = isSettled || (isComplete && this.#wantedAt <= now);
+    this.#isSettled = isSettled || (isComplete && wantedAt <= now);
     const users = [...others].filter(([, offer]) => usableTagOf(offer) === tag);
     const user = users[Math.floor(services.node.random() * users.length)]?.[0];
     const isSameId = storeIdOf(tag) === id;
@@ -155,10 +166,14 @@ export class StoreAgreement {
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
+    // Each offer goes to all members. So a new host waits until it knows their tag, and has proven it.
+    const isUnaware = user === undefined && services.node.member(self.id)?.status === "joining";
+    const mayChangeTag = !this.isAgreed && (isUnaware || (this.#own !== tag && this.#lastAttempt === "running"));
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
-    else this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
+    else if (!mayChangeTag)
+      this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
     if (this.isAgreed || this.problem !== undefined) this.#endWaiting(this.problem);
-    else if (!hasWaited) this.#timer.ringBy(this.#wantedAt + WAIT_MS);
+    else if (!hasWaited) this.#timer.ringBy(wantedAt + WAIT_MS);
   }
 
   #choose(ownTag: Tag, others: readonly Offer[]): { readonly tag: Tag; readonly isSettled: boolean } {
