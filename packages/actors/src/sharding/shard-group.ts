@@ -219,8 +219,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const hasOnlyNewChoices = isSame && view === this.#view && this.#hasEntities;
     this.#view = view;
     this.#choices = choices;
-    if (hasOnlyNewChoices) this.#reviewChoices();
-    else this.#reviewAll();
+    if (!hasOnlyNewChoices) this.#reviewAll();
+    else if (!this.#isUnclaimed) this.#reviewChoices();
   }
 
   /** Releases, passivates or halts the instances, as the guard demands. */
@@ -452,14 +452,15 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   async #leave(): Promise<void> {
-    const { clock, singletons, turns } = this.services.node;
+    const { clock, self, singletons, turns } = this.services.node;
     this.isLeaving = true;
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, this.services.shared.shardDrain.givesUpAt));
     this.type.choices();
     // Hosts that will leave, too, claim nothing.
     this.#isUnclaimed = this.type.mayKeep?.() === true && this.type.hasSuccessor?.() === false;
-    this.#reviewAll();
+    const isAffected = ({ move }: Shard) => this.#isUnclaimed || move.owner === self.id;
+    this.reviewSlots([...this.table.distinct].filter(isAffected));
     for (const { move } of this.table.distinct) move.check();
     const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
     const timer = new DeadlineTimer(clock, () =>

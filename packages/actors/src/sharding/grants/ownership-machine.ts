@@ -398,7 +398,7 @@ export class OwnershipMachine {
     }
     const { asked, number: claim } = this.#claim;
     for (const nodeId of missing) {
-      this.#wakeAt(now + this.#retryMs());
+      this.#wakeAt(this.#retryAt(now));
       if (asked.has(nodeId)) continue;
       if (
         nodeId === last &&
@@ -417,13 +417,15 @@ export class OwnershipMachine {
   }
 
   /**
-   * The pause before a claim is repeated. It grows while a running shard asks a new member: all running shards ask that
-   * member at once, and thousands of repetitions would make a busy member busier.
+   * When a claim is repeated. The pause grows while a running shard asks a new member: all running shards ask that
+   * member at once, and thousands of repetitions would make a busy member busier. The time is then rounded, so that all
+   * types share one message.
    */
-  #retryMs(): number {
+  #retryAt(now: number): number {
     const { mayTakeOver, retryMs } = this.#context;
     const asksNewMember = mayTakeOver !== undefined && this.phase === "active" && this.#grantedBefore === undefined;
-    return asksNewMember ? backoffMs(this.#retries, retryMs, LONGEST_RETRY * retryMs) : retryMs;
+    if (!asksNewMember) return now + retryMs;
+    return retryMs * Math.round((now + backoffMs(this.#retries, retryMs, LONGEST_RETRY * retryMs)) / retryMs);
   }
 
   /**

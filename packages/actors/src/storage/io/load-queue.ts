@@ -181,7 +181,7 @@ export class LoadQueue<Found extends StoredRecord | null> {
   #follow(ids: readonly RecordId[], records: readonly Found[]): void {
     for (const [lane, own] of Map.groupBy(records, (_, at) => this.#laneOf(ids[at] as RecordId))) {
       const fitting = Math.ceil((this.#maxBytes * own.length) / own.reduce((sum, each) => sum + sizeOf(each), 1));
-      lane.atOnce = Math.min(fitting, Math.max(FIRST_LOADS, 4 * own.length), BATCH_ENTRIES);
+      lane.atOnce = Math.min(fitting, Math.max(FIRST_LOADS, 4 * records.length), BATCH_ENTRIES);
     }
   }
 

@@ -12,7 +12,6 @@ export class StoreProofs {
   readonly #requests: StoreQueue;
   readonly #probes: IdentityProbes;
   readonly #proving = new Map<Tag, Promise<Verdict>>();
-  #signing: Promise<RecordId> | undefined;
   /** The copy that this node has signed last, until a proof uses it. The first calls of a node wait for that proof. */
   #signed: RecordId | undefined;
 
@@ -25,12 +24,7 @@ export class StoreProofs {
   /** Reads the identity of the store, and writes the id of this node into a copy of it. */
   async sign(): Promise<RecordId> {
     const requests = this.#requests;
-    this.#signing ??= requests
-      .ask((_, request) => requests.store.sign(request))
-      .finally(() => {
-        this.#signing = undefined;
-      });
-    this.#signed = await this.#signing;
+    this.#signed = await requests.ask((_, request) => requests.store.sign(request));
     return this.#signed;
   }
 
