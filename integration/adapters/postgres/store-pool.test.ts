@@ -99,6 +99,24 @@ describe.skipIf(!postgres)("a lone write with the pool of the application", asyn
     expect([await outcome(result), await result]).toEqual(["fine", ["fenced"]]);
   });
 
+  it("is prepared if it sets or deletes an alarm, and finds the alarm by its key after the table has grown", async () => {
+    const { pool, store } = start();
+    const setAndDelete = async () => {
+      for (const at of [1, null])
+        await store.commit(await writesTo(store, [cart(1)], { state: "timed", alarms: [{ name: "n", at }] }));
+    };
+    await pool.query("ANALYZE rollcall_alarms");
+    await setAndDelete();
+    await pool.query("INSERT INTO rollcall_alarms SELECT 'shop/cart', n, 'n', 1, 0 FROM generate_series(2, 5000) AS n");
+    await setAndDelete();
+    expect(await seen("timed")).toEqual(Array(4).fill([true, SETTINGS]));
+    await pool.query("SELECT pg_stat_force_next_flush()");
+    const { rows } = await pool.query(
+      "SELECT seq_tup_read + idx_tup_fetch AS read FROM pg_stat_user_tables WHERE relname = 'rollcall_alarms'",
+    );
+    expect(Number(rows[0].read)).toBeLessThan(100);
+  });
+
   it("keeps no plan that scans a table which was small", async () => {
     const { pool, write } = start(server.url(), "small");
     await write("first");

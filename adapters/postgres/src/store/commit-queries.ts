@@ -36,16 +36,16 @@ export function commitQuery(tables: StoreTables, writes: readonly RecordWrite[])
   const given: Given = (rows, columns) => recordset(values.push(JSON.stringify(rows)), columns);
   const steps = [written, ...alarmSteps(tables, writes, given)];
   const removal = removalOf(tables, writes, given);
-  const text = `WITH ${steps.join(", ")} ${PLACES}${removal}`;
-  const isFrequent = steps.length === 1 && !removal;
+  const commit = `WITH ${steps.join(", ")} ${PLACES}`;
+  const trailing = removal ? 1 : 0;
   return {
     settings: DURABLE,
-    text,
+    text: commit + removal,
     values,
-    trailing: removal ? 1 : 0,
+    trailing,
     locksRows: true,
+    prepared: [commit],
     ids: writes,
-    ...(isFrequent && { prepared: [text] }),
   };
 }
 
