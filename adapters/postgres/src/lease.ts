@@ -70,9 +70,9 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, nod
     leaseTable(checked),
   );
   const { name, client, table } = server;
-  const sessions = client ? sessionsOf(client, server) : sessionsTo(server, 2, shared);
+  const sessions = client ? sessionsOf(client, server) : sessionsTo(server, "leases", 2, shared);
   // Values have a limit of their own, so that they and the leases do not wait for each other.
-  const valueSessions = client ? sessions : sessionsTo(server, 2, shared);
+  const valueSessions = client ? sessions : sessionsTo(server, "leases", 2, shared);
   const known = { hasSeenTable: false };
   const run = statementsOn(sessions, { ...server, node }, known);
   const held = "service = $1 AND key = $2 AND acquisition = $3::uuid";

@@ -100,8 +100,8 @@ describe.skipIf(!postgres)("a node on a PostgreSQL server that others run", asyn
     await (await clientOf(server.url())).query("BEGIN; LOCK crowded.rollcall_alarms");
     void times(20, (at) => outcome(store.claim([cart(at)])));
     const open = async () => (await admin.query("SELECT FROM pg_stat_activity WHERE usename = 'crowded'")).rowCount;
-    await expect.poll(open).toBe(5);
-    expect([await store.commit(renewal), await open()]).toEqual([["ok"], 6]);
+    await expect.poll(open).toBe(3);
+    expect([await store.commit(renewal), await open()]).toEqual([["ok"], 4]);
   });
 
   it("warns once when it creates the tables of the store", async () => {

@@ -15,6 +15,7 @@ import {
   cart,
   clientOf,
   discoveryWith,
+  distant,
   leaseWith,
   outcome,
   poolWith,
@@ -82,6 +83,22 @@ describe.skipIf(!postgres)("PostgreSQL", async () => {
         }
         const open = "SELECT query FROM pg_stat_activity WHERE state LIKE 'idle in%'";
         expect((await (await clientOf(standby.url())).query(open)).rows).toEqual([]);
+      });
+
+      it("serves many requests at once from a distance, beside rejected ones", async () => {
+        const proxy = await distant(Number(new URL(url).port), 30);
+        const store = storeWith({ url: `${server.url(ADMIN, proxy.port)}?connection_limit=3` });
+        await Promise.all(
+          [cart(1), cart(2), { collection: "shop/$/tenures", key: "node" }].map((id) => store.claim([id])),
+        );
+        await admin.query("ALTER TABLE rollcall_states ADD CHECK (state <> 'refused')");
+        const states = Array.from({ length: 30 }, (_, at) => (at % 10 === 5 ? "refused" : "ok"));
+        const results = states.map(async (state, at) => {
+          const writes = await writesTo(store, [{ collection: "shop/far", key: `${at}` }], { state });
+          return await store.commit(writes).then(String, () => "refused");
+        });
+        expect(await Promise.all(results)).toEqual(states);
+        if (name.includes("PgBouncer")) expect(proxy.mostInFlight).toBe(1);
       });
 
       it("reports a rejected write, and serves the next one and an export", async () => {

@@ -150,7 +150,7 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
   });
 
   it("renew a tenure while five other requests wait, and are closed when only the renewals go on", async () => {
-    const store = storeWith({ url: `${url}?application_name=resting` });
+    const store = storeWith({ url: `${url}?application_name=resting&connection_limit=6` });
     const open = () => sessions("application_name = 'resting'");
     const renew = async () =>
       store.commit(await writesTo(store, [{ collection: "shop/$/tenures", key: "node" }], { state: "" }));

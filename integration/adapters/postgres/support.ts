@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
 import {
   type PostgresDiscoveryOptions,
@@ -48,6 +50,30 @@ export async function clientOf(url: string): Promise<pg.Client> {
   await client.connect();
   onTestFinished(() => client.end());
   return client;
+}
+
+/** A proxy that delays each response. `mostInFlight` is the largest number of unanswered requests on one connection. */
+export async function distant(port: number, delayMs: number) {
+  const proxy = { port: 0, mostInFlight: 0 };
+  const listener = createServer({ noDelay: true }, (client) => {
+    const server = connect({ host: "127.0.0.1", port, noDelay: true });
+    let inFlight = 0;
+    const respond = (bytes: Buffer) => {
+      inFlight = 0;
+      client.write(bytes);
+    };
+    client.on("error", () => server.destroy()).pipe(server);
+    client.on("data", (bytes) => {
+      inFlight += String(bytes).split("BEGIN").length - 1;
+      proxy.mostInFlight = Math.max(proxy.mostInFlight, inFlight);
+    });
+    server.on("error", () => {}).on("data", (bytes: Buffer) => setTimeout(respond, delayMs, bytes));
+    server.on("close", () => setTimeout(() => client.end(), delayMs));
+  });
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void listener.close());
+  proxy.port = (listener.address() as AddressInfo).port;
+  return proxy;
 }
 
 export const cart = (key: string | number): RecordId => ({ collection: "shop/cart", key: String(key) });

@@ -2,23 +2,23 @@ import type { Server } from "../server/server.js";
 import type { Destination } from "../url/destination.js";
 import { Cancellations } from "./cancellations.js";
 import { Connections } from "./connections.js";
-import type { Connection } from "./login.js";
+import type { Lane, Pipeline } from "./pipeline.js";
 import { limited, type Session, type Sessions } from "./sessions.js";
 
 /**
- * Connects to the server of the option `url` when it is needed, with up to `max` connections. The pool of `pg` can
+ * Connects to the server of the option `url` when it is needed, for up to `max` requests at a time. The pool of `pg` can
  * neither try several hosts nor forget a caller that has given up.
  *
  * @param shared its owner ends them
  */
-export function sessionsTo(server: Server, max: number, shared?: Connections): Sessions {
+export function sessionsTo(server: Server, lane: Lane, max: number, shared?: Connections): Sessions {
   const { clock, connectTimeoutMs } = server;
   const destination = server.destination as Destination;
   // The library has many files, so it is loaded before the first request.
   const library = import("pg");
   library.catch(() => {});
   const connections = shared ?? new Connections(1);
-  const { open, sender, sockets } = connections;
+  const { open, sockets } = connections;
   const cancellations = new Cancellations(server);
   const waiting = new Set<() => void>();
   let lent = 0;
@@ -41,36 +41,47 @@ export function sessionsTo(server: Server, max: number, shared?: Connections): S
   };
   const logIn = async (signal: AbortSignal) =>
     open({ server, destination, sockets, Client: (await library).Client }, signal);
-  const lend = (connection: Connection, lentAt = clock.now()): Session => ({
-    client: connection.client,
-    query: (request) => sender.send(connection.client, request),
-    release() {
-      connections.release(connection, clock.now());
-      passTurn();
-    },
-    discard(running) {
-      // Those that have not responded since may be dead, too, and each would cost a request.
-      if (running) connections.closeIdle(lentAt);
+  const leave = (pipeline: Pipeline) => {
+    const { connection, isBroken, running } = pipeline;
+    // A request to cancel could hit the statement of another user.
+    if (--pipeline.users > 0) connections.serve(clock.now());
+    else if (!isBroken && !running) connections.release(pipeline, clock.now());
+    else {
       // The next request need not wait for a connection that is dead, unless callers give up faster than that ends.
       const keepsTurn = cancellations.size >= max;
       cancellations.start(connection.client, connection.route, running, () => {
-        connections.close(connection);
+        connections.close(pipeline);
         if (keepsTurn) passTurn();
       });
-      if (!keepsTurn) passTurn();
-    },
-  });
+      if (keepsTurn) return;
+    }
+    passTurn();
+  };
+  const lend = (pipeline: Pipeline, lentAt = clock.now()): Session => {
+    if (pipeline.users > 1 && shared) connections.grow(server, lane, logIn);
+    return {
+      client: pipeline.connection.client,
+      query: (request) => pipeline.send(request, clock),
+      release: () => leave(pipeline),
+      discard(running) {
+        // Those that have not responded since may be dead, too, and each would cost a request.
+        if (running) connections.closeIdle(lentAt);
+        else pipeline.isBroken = true;
+        leave(pipeline);
+      },
+    };
+  };
 
   return {
     uses: [],
     takeIdle() {
-      const kept = lent < max ? connections.takeIdle() : undefined;
+      const kept = lent < max ? connections.takeFree(lane, clock.now()) : undefined;
       if (kept) lent++;
       return kept && lend(kept);
     },
     async connect(signal) {
       await takeTurn(signal);
-      return connections.take(server, signal, logIn).then(lend, (error) => {
+      return connections.take(server, lane, signal, logIn).then(lend, (error) => {
         passTurn();
         throw error;
       });

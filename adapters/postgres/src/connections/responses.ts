@@ -18,6 +18,8 @@ const all = new WeakMap<Connection, Responses>();
 export class Responses {
   /** Unknown until a response has passed. */
   status: Status | undefined;
+  /** Each hands a request that is sent already to `pg`, when the one before it has ended. */
+  readonly followers: (() => void)[] = [];
   #exchange: Exchange | undefined;
   #hasFailed = false;
 
@@ -29,6 +31,10 @@ export class Responses {
     all.set(connection, this);
     const emit = connection.emit.bind(connection);
     connection.emit = (event: string, ...values: unknown[]) => this.#passes(event, values[0]) && emit(event, ...values);
+    connection.on("readyForQuery", () => this.followers.shift()?.());
+    connection.on("end", () => {
+      for (const follow of this.followers.splice(0)) follow();
+    });
   }
 
   /** The next responses belong to this exchange. */

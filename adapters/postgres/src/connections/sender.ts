@@ -8,7 +8,7 @@
  */
 import type { Client, Connection, QueryConfig } from "pg";
 import { commandOnPrimary, NOTHING, type Request } from "./requests.js";
-import { Responses } from "./responses.js";
+import { type Exchange, Responses } from "./responses.js";
 
 /** What this file uses of the class `Query` of `pg`. */
 interface Query {
@@ -25,7 +25,7 @@ const STATEMENT_MODE = /not allowed in statement pooling mode|long transactions 
 /** Fails outside a transaction block. So if `BEGIN` has failed, the text does not run without its settings. */
 const GUARD = "SAVEPOINT rollcall; RELEASE rollcall; ";
 
-/** A pooler has closed the connection before the text was sent. The request will work on another connection. */
+/** The text has not run, because of a pooler or of another request. The request will work on another connection. */
 export class FlowRefusedError extends Error {}
 
 /** Sends requests on the connections to one server. */
@@ -68,6 +68,21 @@ export class Sender {
     return isBusy ? plain("SELECT").then(submit) : submit();
   }
 
+  /** As `send`, but does not wait for the requests in flight. Only for a direct connection of the adapter. */
+  sendBehind(client: Client, request: string | Request): Promise<unknown> {
+    const { connection } = client;
+    if (Reflect.get(client, "readyForQuery") || connection.stream.destroyed) return this.send(client, request);
+    const Query: QueryClass = Reflect.get(client.constructor, "Query");
+    const responses = Responses.of(connection);
+    const exchange =
+      typeof request === "string" ? void connection.query(request) : this.#write(connection, request, false);
+    return new Promise((resolve, reject) => {
+      const query = new Query("", (error, results) => (error ? reject(error) : resolve(results)));
+      const submit = () => exchange && responses.expect(exchange);
+      responses.followers.push(() => client.query(Object.assign(query, { submit })));
+    });
+  }
+
   #submit(client: Queryable, Query: QueryClass, request: Request, timeoutMs: number | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const waits = this.#maySync === undefined;
@@ -83,12 +98,12 @@ export class Sender {
       const overrides: Partial<Query> =
         this.#maySync === false
           ? withoutSync(query, request)
-          : { submit: (connection) => this.#write(connection, request, waits) };
+          : { submit: (connection) => Responses.of(connection).expect(this.#write(connection, request, waits)) };
       client.query(Object.assign(query, overrides));
     });
   }
 
-  #write(connection: Connection, request: Request, waits: boolean): void {
+  #write(connection: Connection, request: Request, waits: boolean): Exchange {
     const responses = Responses.of(connection);
     const joins = this.#isShared && responses.status !== "I";
     const begin = joins ? undefined : (request.begin ?? "BEGIN");
@@ -96,7 +111,7 @@ export class Sender {
     const text = guard + textOf(request, begin);
     /** The responses that are still to come before that to the text. */
     let earlier = begin ? 2 : 1;
-    responses.expect({
+    const exchange: Exchange = {
       leading: 1 + (begin ? 2 : 0) + (guard ? 2 : 0),
       continues: (status, hasFailed) => {
         if (--earlier < 0) {
@@ -110,13 +125,14 @@ export class Sender {
         connection.query(text);
         return true;
       },
-    });
+    };
     connection.stream.cork?.();
     if (begin) connection.query(commandOnPrimary(begin));
     writeCarrier(connection, request);
     connection.sync();
     if (!waits) connection.query(text);
     connection.stream.uncork?.();
+    return exchange;
   }
 }
 

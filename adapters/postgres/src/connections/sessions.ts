@@ -121,15 +121,18 @@ export async function withSession<T>(
     }
   };
   // The statement leaves first, so that the server works while the rest is set up.
-  const result = borrow();
+  let result = borrow();
   const onAbort = () => giveUp(parent.reason);
   parent.addEventListener("abort", onAbort);
   sessions.uses.push(giveUp);
   try {
-    return await result;
-  } catch (error) {
-    if (error instanceof FlowRefusedError && !isGivenUp) return await borrow();
-    throw error;
+    for (; ; result = borrow()) {
+      try {
+        return await result;
+      } catch (error) {
+        if (!(error instanceof FlowRefusedError) || isGivenUp) throw error;
+      }
+    }
   } finally {
     sessions.uses.splice(sessions.uses.indexOf(giveUp), 1);
     parent.removeEventListener("abort", onAbort);

@@ -32,7 +32,11 @@ export function keptPlans(): Planned {
   let keepsPlans = true;
 
   return async (ask, { client }, request, statements) => {
-    if (!connections.has(client)) connections.set(client, await inspect(ask, client));
+    if (!connections.has(client)) {
+      const found = await inspect(ask, client);
+      // Another request on this connection may have prepared statements meanwhile.
+      if (!connections.has(client)) connections.set(client, found);
+    }
     const prepared = connections.get(client);
     if (!prepared || !keepsPlans) return ask(request);
     const plan = plans.get(request.text) ?? planOf(request, statements);

@@ -60,8 +60,8 @@ export const POSTGRES_STORE_DEFAULTS = Object.freeze({
 type Changed = RecordId & Partial<Pick<RecordWrite, "alarms">>;
 
 const OWNER = "postgresStore";
-/** The most connections for the records of actors, and for those of nodes. So a tenure never waits behind actors. */
-const CONNECTIONS = { actors: 5, nodes: 3 };
+/** The most requests at a time. */
+const REQUESTS = { actors: 5, locks: 3, tenures: 3 };
 
 const STORE_RULES: OptionRules<Omit<PostgresStoreOptions, "client">> = {
   url: RULES.url,
@@ -113,9 +113,15 @@ export function storeOn(
   const found = serverOf(OWNER, options, { ...checked, service, ...(pool && { client: pool }) }, tables);
   const server = { ...found, node, ...(pool && { address: "the option pool" }) };
   const connections = shared ?? new Connections();
-  const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, CONNECTIONS.actors, connections);
-  const ofNodes = pool ? ofActors : sessionsTo(server, CONNECTIONS.nodes, connections);
-  const transact = transactionsOn(({ ids }) => (ids?.every(isOfNodes) ? ofNodes : ofActors), server, tables);
+  connections.limitTo(server, shared ? 1 : 0);
+  const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, "records", REQUESTS.actors, connections);
+  const ofLocks = pool ? ofActors : sessionsTo(server, "records", REQUESTS.locks, connections);
+  const ofTenures = pool ? ofActors : sessionsTo(server, "tenures", REQUESTS.tenures, connections);
+  const sessionsFor = ({ ids }: Query) => {
+    if (!ids?.every(isOfNodes)) return ofActors;
+    return ids.every(({ collection }) => /\/(~identity|\$\/tenures)$/.test(collection)) ? ofTenures : ofLocks;
+  };
+  const transact = transactionsOn(sessionsFor, server, tables);
 
   const findLocked = async (ids: readonly Changed[], request: Parameters<Transact>[0]) => {
     const withAlarms = ids.filter(({ alarms }) => alarms?.length);
@@ -192,7 +198,7 @@ export function storeOn(
       return states;
     },
     async dispose() {
-      const ended = Promise.all([...new Set([ofActors, ofNodes])].map(endSessions));
+      const ended = Promise.all([...new Set([ofActors, ofLocks, ofTenures])].map(endSessions));
       await (shared ? ended : connections.end(ended));
     },
   });

@@ -25,6 +25,8 @@ export interface Destination {
   readonly channelBinding: "disable" | "prefer" | "require";
   /** For each host. */
   readonly connectTimeoutMs: number | undefined;
+  /** The most connections. */
+  readonly limit: number | undefined;
   /** Is searched for the table first. */
   readonly schema: string | undefined;
   /** Options for a `Client` of `pg`, with the password. */
@@ -54,6 +56,7 @@ export function destinationOf(owner: string, url: string | undefined, tls: Postg
     encryption: encryptionOf(parameters, tls),
     channelBinding: oneOf("channel_binding", "disable", "prefer", "require") ?? "disable",
     connectTimeoutMs: seconds > 0 ? seconds * 1000 : undefined,
+    limit: Number(get("connection_limit")) >= 1 ? Math.floor(Number(get("connection_limit"))) : undefined,
     schema: get("schema"),
     login: { ...Object.fromEntries(PASSED_ON.map((name) => [name, get(name)])), database: get("dbname") },
   };

@@ -36,6 +36,7 @@ const VARIABLES = {
   lock_timeout: "",
   idle_in_transaction_session_timeout: "",
   // Of Prisma.
+  connection_limit: "",
   schema: "",
   sslaccept: "",
   sslidentity: "",
@@ -52,7 +53,8 @@ const UNSUPPORTED = {
 };
 const UNSUPPORTED_PREFIX = /^(ssl|gss|krb|oauth_|scram_)/i;
 /** Without an effect, although they resemble other names. */
-const IGNORED = /^(sslcompression|socket_timeout|pool_timeout|query_timeout|connectTimeout|ApplicationName)$/;
+const IGNORED =
+  /^(sslcompression|socket_timeout|pool_timeout|query_timeout|connectTimeout|connection-?[lL]imit|ApplicationName)$/;
 
 export type Name = keyof typeof VARIABLES;
 
@@ -79,7 +81,7 @@ export const urlRule: OptionRule = {
 };
 
 /**
- * Parameters of other programs, such as `pgbouncer` or `connection_limit`, are ignored.
+ * Parameters of other programs, such as `pgbouncer` or `pool_timeout`, are ignored.
  *
  * @param url satisfies {@link urlRule}
  * @throws DiscoveryError `INVALID_OPTION` for a parameter that is misspelt or not supported
