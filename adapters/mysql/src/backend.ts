@@ -18,6 +18,8 @@ const OWNER = "mysqlBackend";
 const RULES: OptionRules<MysqlBackendOptions> = { service: NAME_RULE, ...SERVER_RULES, timeoutMs: millisecondsRule(1) };
 /** The connections of a pool that the store leaves to leases and discovery. */
 const RESERVED = 2;
+/** Of the connections in a URL. A third of them is left to renewals. */
+const LEAST_LIMIT = 3;
 
 /**
  * Discovery, leases and a store in one database, with shared connections.
@@ -27,7 +29,7 @@ const RESERVED = 2;
 export function mysqlBackend(options: MysqlBackendOptions): Backend {
   const checked = readOptions(OWNER, options, RULES, MYSQL_STORE_DEFAULTS);
   const leaseMs = Math.min(options.timeoutMs ?? MYSQL_LEASE_DEFAULTS.timeoutMs, MYSQL_LEASE_DEFAULTS.ttlMs / 6);
-  const createPool = poolsFor(OWNER, checked);
+  const createPool = poolsFor(OWNER, checked, LEAST_LIMIT);
   const large = `a pool whose connectionLimit is at least ${RESERVED + 2}, so that leases do not wait for the store`;
   requireOption(OWNER, "pool", !checked.pool || createPool().source.limit >= RESERVED + 2, large);
   return defineBackend({

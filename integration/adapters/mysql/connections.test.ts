@@ -127,9 +127,9 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
     await expect(other.claim([idOf("a")])).rejects.toMatchObject(refusal);
   });
 
-  it("stay within connection_limit, and leave one to leases and tenures", async () => {
+  it.each([1, 3])("are three with connection_limit=%i, and leave one to leases and tenures", async (limit) => {
     const tap = await wiretap(server.port);
-    const url = `${server.url(undefined, tap.port)}?connection_limit=3`;
+    const url = `${server.url(undefined, tap.port)}?connection_limit=${limit}`;
     await using backend = mysqlBackend({ url, timeoutMs: 20_000 }).open({ system: "shop" });
     const store = backend.store as Store;
     const held = Promise.withResolvers<void>();

@@ -4,6 +4,7 @@ import { Pool } from "./pool.js";
 import { setUp } from "./session.js";
 import { borrowedSource, type MysqlPool, ownSource } from "./sources.js";
 import { type MysqlTls, readUrl } from "./url.js";
+import { warn } from "./warnings.js";
 
 /** The options that all factories of this package share. */
 export interface MysqlServerOptions extends AdapterOptions {
@@ -59,10 +60,15 @@ export const SERVER_RULES: OptionRules<MysqlServerOptions> = {
 /**
  * Checks the options that name the server.
  *
+ * @param leastLimit a lower limit in the URL is raised, with a warning
  * @returns a function that creates a pool, which connects when it is first used
  * @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret
  */
-export function poolsFor(owner: string, options: MysqlServerOptions & { readonly timeoutMs: number }): () => Pool {
+export function poolsFor(
+  owner: string,
+  options: MysqlServerOptions & { readonly timeoutMs: number },
+  leastLimit = 1,
+): () => Pool {
   const { password, pool, timeoutMs, tls, url } = options;
   if (pool !== undefined) {
     for (const name of ["url", "password", "tls"] as const) {
@@ -73,5 +79,10 @@ export function poolsFor(owner: string, options: MysqlServerOptions & { readonly
   const unset = "given, or else pool. If it comes from an environment variable, check that the variable is set";
   requireOption(owner, "url", url !== undefined && url !== "", unset);
   const destination = readUrl(owner, String(url), tls);
-  return () => new Pool(ownSource(destination, password ?? destination.password, setUp), timeoutMs);
+  const limit = Math.max(destination.limit, leastLimit);
+  if (limit > destination.limit) {
+    const what = `connection_limit is raised to ${limit}, so that renewals do not wait for other requests`;
+    warn(undefined, owner, "LIMIT", `${what}. Set it to ${limit} or more`);
+  }
+  return () => new Pool(ownSource({ ...destination, limit }, password ?? destination.password, setUp), timeoutMs);
 }
