@@ -1,6 +1,6 @@
 import type { OptionRules } from "@rollcall/core";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
-import { connectionOf } from "./client/connection.js";
+import { connectionOf, withRoomForRenewals } from "./client/connection.js";
 import { checkOptions, type MongodbOptions, SHARED_RULES, serviceRule, timeoutRule } from "./client/options.js";
 import { discoveryOn, MONGODB_DEFAULTS } from "./discovery.js";
 import { leaseOn, MONGODB_LEASE_DEFAULTS } from "./lease.js";
@@ -31,7 +31,7 @@ export function mongodbBackend(options: MongodbBackendOptions): Backend {
     name: "mongodb",
     open(node) {
       const { system } = node;
-      const connection = connectionOf(checked, checked.timeoutMs);
+      const connection = connectionOf(withRoomForRenewals(checked), checked.timeoutMs);
       const lent = { ...connection, node, close: async () => {} };
       const shared = { ...checked, service: checked.service ?? system };
       const { discovery, nodesOf } = discoveryOn(lent, { ...MONGODB_DEFAULTS, ...shared });

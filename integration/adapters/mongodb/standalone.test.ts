@@ -49,6 +49,28 @@ describe.skipIf(!mongodb)("mongodbBackend", () => {
     expect(await parts.lease?.acquire("key", { owner: "one" })).toBeDefined();
   });
 
+  it("raises maxPoolSize=1, so that a request is served while a write waits", async () => {
+    await using parts = mongodbBackend({ url: urlOf("small", "&appName=small&maxPoolSize=1"), timeoutMs: 20_000 }).open(
+      {
+        system: "shop",
+      },
+    );
+    const store = parts.store as Store;
+    const writes = await prepare(store, [{ key: "a", state: "" }]);
+    await parts.discovery.lookup();
+    const admin = server.client.db("admin");
+    await admin.command({ fsync: 1, lock: true });
+    const committed = store.commit(writes);
+    try {
+      const waiting = () => admin.command({ currentOp: 1, appName: "small", waitingForLock: true });
+      await expect.poll(async () => (await waiting()).inprog).not.toEqual([]);
+      expect(await parts.discovery.lookup()).toEqual([]);
+    } finally {
+      await admin.command({ fsyncUnlock: 1 });
+    }
+    expect(await committed).toEqual(["ok"]);
+  });
+
   it("warns once if its URL or client names no database", async () => {
     await using client = await MongoClient.connect(urlOf(""));
     const counts: number[] = [];
@@ -90,11 +112,12 @@ describe.skipIf(!mongodb)("mongodbBackend", () => {
       const all = [{ $currentOp: { allUsers: true, idleConnections: true } }, { $match: { appName: "counted" } }];
       return (await server.client.db("admin").aggregate(all).toArray()).length;
     };
-    const url = urlOf("shared", "&appName=counted&maxPoolSize=1&serverMonitoringMode=poll");
+    const url = urlOf("shared", "&appName=counted&maxPoolSize=3&serverMonitoringMode=poll");
     const parts = mongodbBackend({ url, service: "billing" }).open({ system: "orders" });
     await Promise.all([parts.discovery.lookup(), parts.lease?.check?.(), parts.store?.collections?.()]);
     // One of them is the monitor.
-    expect([parts.discovery.name, await connections()]).toEqual(["mongodb(billing)", 2]);
+    expect(await connections()).toBeLessThanOrEqual(4);
+    expect(parts.discovery.name).toBe("mongodb(billing)");
     await parts.store?.[Symbol.asyncDispose]?.();
     expect(await parts.discovery.lookup()).toEqual([]);
     await parts[Symbol.asyncDispose]();

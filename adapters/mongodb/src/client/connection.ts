@@ -7,6 +7,7 @@ import type { MongodbOptions } from "./options.js";
 import { onAnyRouter } from "./routers.js";
 import { tlsSettings } from "./tls.js";
 import { formatUrl, type MongodbUrl, readUrl, withoutReadPreference } from "./url.js";
+import { warn } from "./warnings.js";
 
 /** The client that a discovery, a lease and a store can share. */
 export interface Connection {
@@ -41,6 +42,15 @@ const MOST_CONNECTIONS = 8;
 
 /** For the driver, 0 means no limit. */
 const limitOf = (maxPoolSize: unknown) => Math.min(Number(maxPoolSize) || Infinity, MOST_CONNECTIONS);
+
+/** Raises a `maxPoolSize` in the URL that is below 3, with a warning. */
+export function withRoomForRenewals(options: MongodbOptions): MongodbOptions {
+  const url = options.url?.replace(/(?<=[?&]maxPoolSize=)[12]\b/i, "3");
+  if (url === undefined || url === options.url) return options;
+  const what = "maxPoolSize is raised to 3, so that renewals do not wait for other requests. Set it to 3 or more";
+  warn(undefined, "mongodbBackend", "LIMIT", what);
+  return { ...options, url };
+}
 
 /**
  * Makes no request, and does not load the driver.
