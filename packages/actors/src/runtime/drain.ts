@@ -205,11 +205,9 @@ export class Drain {
         details,
         "a worker did not stop in time. Pass the signal of run() to everything that it awaits",
       );
-    } else if (actors.moves(cell) && !isStored) {
-      node.logger.error(
-        details,
-        `a singleton or an entity did not stop in time, and may have lost its state. ${advice}`,
-      );
+    } else if (actors.moves(cell)) {
+      const outcome = isStored ? ". Its confirmed writes are stored" : ", and may have lost its state";
+      node.logger.error(details, `a singleton or an entity did not stop in time${outcome}. ${advice}`);
     } else node.logger.warn(details, `an actor did not stop in time. ${advice}`);
   }
 }

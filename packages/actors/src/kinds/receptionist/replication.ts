@@ -105,7 +105,8 @@ export class Replication {
 
   /** Compares logs with a member. {@link isCatchingUp} shows when this node knows what the member knew. */
   catchUp(peer: string): void {
-    this.#catchUps.set(peer, { logs: new Map(), isAnswered: false });
+    // Keep the offer of a comparison in progress, because its answer counts for this one, too.
+    this.#catchUps.set(peer, { logs: this.#catchUps.get(peer)?.logs ?? new Map(), isAnswered: false });
     this.#sendDigest(peer);
     // Equal digests get no answer. An empty pull does, after the offer that the digest may cause.
     this.#send(peer, { kind: "pull", logs: [] });

@@ -1,7 +1,9 @@
 import type { LockOwner } from "./shard-lock.js";
 
-/** A type locks ahead after so many waits for a lock, times the number of types, but after `most` at the latest. */
-const MISSES = { each: 4, most: 32 };
+/** A type locks ahead after so many waits for a lock, times the number of types. */
+const MISSES = 4;
+/** Or earlier, when it has waited for this share of its shards on the node, and at least so often. */
+const WIDELY_USED = { share: 1 / 8, least: 16 };
 
 /**
  * Chooses the shards to lock before an actor needs them. One lock takes two requests, and dozens of locks take the same
@@ -19,7 +21,7 @@ export class LocksAhead {
 
   /** Whether the locks of a type stay although no actor uses them. */
   keeps(type: string): boolean {
-    return (this.#misses.get(type) ?? 0) >= MISSES.each;
+    return (this.#misses.get(type) ?? 0) >= MISSES;
   }
 
   /**
@@ -31,8 +33,9 @@ export class LocksAhead {
     if (owner.openSlots === undefined) return;
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     this.#misses.set(owner.name, misses);
-    const isUsed = misses >= Math.min(MISSES.each * types, MISSES.most);
-    if (isUsed && misses % MISSES.each === 0 && !this.#due.has(owner)) this.#due.set(owner, [...owner.openSlots()]);
+    if (misses % MISSES !== 0 || misses < Math.min(MISSES * types, WIDELY_USED.least) || this.#due.has(owner)) return;
+    const open = owner.openSlots();
+    if (misses >= Math.min(MISSES * types, WIDELY_USED.share * open.length)) this.#due.set(owner, [...open]);
   }
 
   /** Adds up to `room` shards to the next attempt. @param acquire returns false if a shard needs no request */

@@ -28,8 +28,8 @@ const AGAIN_MS = { first: 10, most: 250 };
 const LEAST_AT_ONCE = 64;
 /** The most attempts of one lane at a time. A store may have only a few connections for both locks and renewals. */
 const OVERLAPPING = 2;
-/** The number of locks that one attempt takes ahead, and the least time between two such attempts. */
-const AHEAD = { least: 128, most: 512, everyMs: 200 };
+/** The number of locks that one attempt takes ahead, and the pause for each type, which spreads the work of many. */
+const AHEAD = { least: 128, most: 512, pauseMs: 5 };
 
 export interface ShardLocksContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "random">;
@@ -216,11 +216,11 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    const isLeaving = this.#context.isLeaving();
+    // The end of the tenure frees all locks with one write. A few are still removed, which saves their next owners a read.
+    const keepsRecords = this.#locks.size > BATCH_ENTRIES && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
       const at = lock.phase === "releasing" ? Math.max(dueAt, lock.cededUntil ?? dueAt) : dueAt;
-      // The end of the tenure frees all locks with one write.
-      if (isLeaving && lock.phase === "releasing" && !this.#asked.has(lock)) this.#dueAt.delete(lock);
+      if (keepsRecords && lock.phase === "releasing" && !this.#asked.has(lock)) this.#dueAt.delete(lock);
       else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
@@ -241,7 +241,7 @@ export class ShardLocks {
       // On a distant store, a further attempt takes longer than many rows do.
       const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
       this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
-      this.#aheadAt = now + AHEAD.everyMs;
+      this.#aheadAt = now + AHEAD.pauseMs * this.#context.types();
     }
     this.#timer.ringBy(this.#aheadAt);
   }

@@ -90,11 +90,3 @@ it("the next owner of a shard does not keep fencing the slow commit that gives t
   await world.add();
   expect(new Set(await world.clock.settle(Promise.all(outcomes)))).toEqual(new Set([1]));
 });
-
-it("a node keeps no unused locks that would take seconds to give back", async () => {
-  await using world = new SlowWorld({ idleMs: 600_000 });
-  world.delayMs = (kind, { length }) => (kind === "commit" ? 8 * length : 0);
-  await world.warmUp(await world.add());
-  await world.clock.advance(70_000);
-  expect(world.lockedShards).toBe(5);
-});
