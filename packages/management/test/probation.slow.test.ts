@@ -237,3 +237,21 @@ it("a job leaves a starved node between its runs", async () => {
   for (let block = 0; block < 25; block++, await world.clock.advance(800.01)) world.pause(sick.system, 800);
   expect(well.takeKinds()).toContain("job");
 });
+
+describe("a new node whose checks have passed", () => {
+  it("is ready when the hosts that start with it know each other, and stays ready in later moves", async () => {
+    await using world = new Service();
+    await world.work(await world.add());
+    let isWarm = false;
+    const [node] = [await world.add(), await world.add({ check: () => isWarm })];
+    await world.clock.advance(3_000);
+    const handler = managementHandler(node.system);
+    expect((await ask(handler, "/ready")).report.checks).toMatchObject({ "rollcall:owners": { ready: false } });
+    isWarm = true;
+    await world.clock.advance(2_000);
+    expect((await ask(handler, "/ready")).status).toBe(200);
+    await world.add({ check: () => false });
+    expect((await ask(handler, "/ready")).status).toBe(200);
+    expect((await ask(managementHandler(node.system), "/ready")).status).toBe(200);
+  });
+});

@@ -11,9 +11,10 @@ const warnings = ({ logged }: StoredWorld) => logged.filter(({ message }) => /st
 async function release(world: StoredWorld, ...types: string[]) {
   const [first] = world.running;
   const system = await world.start();
+  // Until it has joined, the node is a cluster of its own, in which the old name has no host.
+  if (first !== undefined) await world.join([system], first);
   const store = world.storeOf(system);
   const [written] = types.map((type) => entities(system).host(type, { actor: Box, store }, world));
-  if (first !== undefined) await world.join([system], first);
   await world.clock.advance(2_000);
   await world.clock.settle(Promise.resolve(written?.get("ada").add(1)));
   return system;

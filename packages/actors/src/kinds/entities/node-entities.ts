@@ -237,6 +237,8 @@ export class NodeEntities {
    */
   async reachable(signal: AbortSignal): Promise<void> {
     const lacksHost = ({ host, nodes }: KnownType) => host !== undefined && nodes.nodes.length === 0 && !nodes.problem;
+    const isClaiming = ({ host }: KnownType) => host?.group.slots.some(({ machine }) => machine.phase === "claiming");
+    if (this.#wave.isCalm && ![...this.#types.values()].some((type) => lacksHost(type) || isClaiming(type))) return;
     // The offers of this node follow a comparison with the members, and this one ends after it.
     await this.#services.caughtUp();
     while (!signal.aborted && [...this.#types.values()].some(lacksHost))

@@ -28,6 +28,10 @@ export class HostWave {
     services.onStop(() => this.#waits.end());
   }
 
+  get isCalm(): boolean {
+    return this.#arriving.size === 0 && this.pending === undefined;
+  }
+
   /** Asks the other new hosts to wait for this node, until {@link arrived}. */
   announce(type: string): void {
     if (this.#arriving.add(type).size > 1) return;
