@@ -87,7 +87,7 @@ export class Connections {
   takeFree(lane: Lane, now: number): Pipeline | undefined {
     // The newest one, so that the others stay idle and are closed.
     const idle = this.#hasRoom(lane) ? [...this.#idle.keys()].at(-1) : undefined;
-    const distantMs = this.#all.size < this.#limit ? DISTANT_MS.belowLimit : DISTANT_MS.atLimit;
+    const distantMs = this.#all.size < this.#limit && this.#hasRoom(lane) ? DISTANT_MS.belowLimit : DISTANT_MS.atLimit;
     const busy = [...this.#all].filter((each) => each.latencyMs >= distantMs && each.admits(lane, now));
     const taken =
       lane === "records" ? (idle ?? busy.sort((one, other) => one.users - other.users)[0]) : (busy[0] ?? idle);

@@ -453,6 +453,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   async #leave(): Promise<void> {
     const { clock, self, singletons, turns } = this.services.node;
+    const owned = [...this.table.distinct].flatMap(({ numbers, runs }) => (runs ? numbers : []));
     this.isLeaving = true;
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, this.services.shared.shardDrain.givesUpAt));
@@ -486,10 +487,19 @@ export class ShardGroup implements ShardHost, ActivationHost {
       this.#onSettled(this.slots);
     });
     timer.stop();
+    if (this.#isUnclaimed && this.type.single === undefined) this.#tellGeneration(owned);
     // Wait for the end of the turn, when the last grants are sent. While the registry is unavailable, the next fences
     // depend on these grants.
     if (this.type.single === undefined && !this.isStopped) await turns.next();
     if (this.storage !== undefined && !this.isStopped) await this.storage.returned();
+  }
+
+  /** Sends a grant that fits no claim. A node that claims these shards after the leave then still gets higher fences. */
+  #tellGeneration(slots: readonly number[]): void {
+    if (slots[0] === undefined) return;
+    const generation = Math.max(...slots.map((number) => this.slots[number]?.machine.generation ?? 0));
+    const grant = { kind: "grant", claim: -1, generation, holds: undefined, moves: 0, slots } as const;
+    for (const nodeId of this.#others) this.protocol.send(nodeId, this.type.name, slots[0], grant);
   }
 
   /** Passes the new state of these machines on to the timer, waiting calls, the storage and workers. */

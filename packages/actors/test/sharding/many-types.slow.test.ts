@@ -1,7 +1,14 @@
+import type { ClusterSystem } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/extension";
 import { ReadinessGate } from "@rollcall/cluster/internal";
 import { expect, it } from "vitest";
+import { keysUpTo } from "../support/stored-world.js";
 import { type HostOfTypes, ManyTypes, ownedShards } from "./support/many-types.js";
+
+const KEYS = keysUpTo(200);
+
+const failFirst = (system: ClusterSystem, at: number) =>
+  at === 0 && ReadinessGate.of(actorsOf(system)).begin().failed(["cache"]);
 
 async function costOfStart(nodes: number, types: number) {
   await using world = new ManyTypes(types);
@@ -45,23 +52,44 @@ it("a node whose shutdown has begun gets no shards, and the node that stays gets
   expect(await world.addToKeys(second, 20)).toEqual([2]);
 });
 
-it("if all nodes shut down, the last one takes only the shards that its calls need", async () => {
-  await using world = new ManyTypes(3);
-  const [first, last] = await world.add(2);
-  await world.addToKeys(last, 5);
-  const before = ownedShards(last);
-  for (const { system } of [first, last]) system.stopping.beginDraining?.();
+it("if all nodes shut down, none takes shards from a leaving node, and fences still grow", async () => {
+  await using world = new ManyTypes(1);
+  const hosts = await world.add(4);
+  for (let replaced = 0; replaced < 4; replaced++) {
+    hosts.push(...(await world.add(1)));
+    await world.clock.settle((hosts.shift() as HostOfTypes).system.shutdown());
+  }
+  const last = hosts.pop() as HostOfTypes;
+  const fences = () => world.clock.settle(Promise.all(KEYS.map((key) => last.types[0]?.get(key).fence())));
+  for (const { stopping } of world.running) stopping.beginDraining?.();
   await world.clock.advance(1_000);
-  await world.clock.settle(first.system.shutdown());
-  expect(await world.addToKeys(last, 5)).toEqual([2]);
-  expect(ownedShards(last) - before).toBeLessThanOrEqual(15);
+  for (const { system } of hosts) {
+    const [before, owned] = [await fences(), ownedShards(last)];
+    const moving = KEYS.map((key) => last.types[0]?.ownerOf(key) === String(system.cluster.self));
+    const leaving = system.shutdown();
+    await world.clock.until(() => system.cluster.membership.get(system.cluster.self.id)?.status === "down");
+    expect(ownedShards(last)).toBe(owned);
+    await world.clock.settle(leaving);
+    await world.clock.advance(1_000);
+    expect((await fences()).map((fence, at) => Number(fence) > Number(before[at]))).toEqual(moving);
+  }
+  // Its alarms and workers go on for as long as its shutdown takes.
+  expect(ownedShards(last)).toBe(1_024);
+});
+
+it("a new host ceases to wait for an unproven one when a member crashes", async () => {
+  await using world = new ManyTypes(1);
+  const [old] = await world.add(1);
+  const [, ready] = await world.add(2, failFirst);
+  world.kill(old.system);
+  await world.clock.advance(3_000);
+  expect(ownedShards(ready)).toBe(1_024);
 });
 
 it("no call waits for a new host that never becomes ready, and the wait of the other new hosts ends", async () => {
   await using world = new ManyTypes(1);
   await world.add(1);
-  const adding = world.add(2, (system, at) => at === 0 && ReadinessGate.of(actorsOf(system)).begin().failed(["cache"]));
-  const [, ready] = await adding;
+  const [, ready] = await world.add(2, failFirst);
   const begunAt = world.clock.now();
   expect(await world.addToKeys(ready, 20)).toEqual([1]);
   expect(world.clock.now() - begunAt).toBeLessThan(500);

@@ -85,7 +85,7 @@ export class EntityHost {
       onStart: (activation) => idle.starts(activation),
       onKept: nodes.keep,
       mayKeep,
-      mayClaim: () => !isGathering && !services.shared.taskDrain.hasBegun,
+      mayClaim: () => !isGathering && !services.shared.taskDrain.declinesShards,
       workers: supervise && {
         settled: (shard) => this.#supervisor?.settled(shard),
         willFinish: (name) => this.#supervisor?.willFinish(name) === true,

@@ -31,6 +31,8 @@ interface DrainedGroup {
  */
 export class TaskDrain {
   readonly groups = new Set<DrainedGroup>();
+  /** Whether the shutdown has begun, and a member is leaving. This node then claims a shard only for a call. */
+  declinesShards = false;
   readonly #services: ActorServices;
   #timer: DeadlineTimer | undefined;
   #hasLostMember = false;
@@ -38,11 +40,6 @@ export class TaskDrain {
 
   constructor(services: ActorServices) {
     this.#services = services;
-  }
-
-  /** Whether the shutdown has begun. The node then claims a shard only for a call. */
-  get hasBegun(): boolean {
-    return this.#timer !== undefined;
   }
 
   /** Whether only tasks keep the node from leaving. */
@@ -68,8 +65,9 @@ export class TaskDrain {
       this.#timer = new DeadlineTimer(this.#services.node.clock, () => this.#check());
       this.#services.onStop(() => this.#end());
       this.#services.onChange((change) => {
-        if (change.kind !== "membership" || change.from !== "up") return;
-        this.#hasLostMember = true;
+        if (change.kind !== "membership") return;
+        this.declinesShards = [...this.#services.node.members()].some(({ status }) => status === "leaving");
+        this.#hasLostMember ||= change.from === "up";
         this.#timer?.ringBy(this.#services.node.clock.now());
       });
     }

@@ -7,11 +7,15 @@ import { type EntityType, entities } from "@rollcall/entities";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { keysUpTo } from "../../support/stored-world.js";
 
-class Counter extends DistributedActor.with("add", "hang") {
+class Counter extends DistributedActor.with("add", "fence", "hang") {
   add(): number {
     const count = (this.context.storage.get<number>("count") ?? 0) + 1;
     this.context.storage.set("count", count);
     return count;
+  }
+
+  fence(): number {
+    return this.context.fence;
   }
 
   hang(): Promise<void> {

@@ -48,22 +48,14 @@ export function joinTypes(batches: readonly Batch[]): readonly unknown[][] {
 
 /** Messages with the same key can become one. Undefined for a message that stops actors, or that names a state. */
 function keyOf(message: OwnershipMessage): string | undefined {
-  const { claim, slots } = message;
-  if (message.kind === "claim") return message.active || slots ? `${claim} ${message.active}` : undefined;
-  return message.holds === undefined ? `${claim} ${message.moves} ${message.floor === undefined}` : undefined;
+  const { claim, generation, slots } = message;
+  if (message.kind === "claim") return message.active || slots ? `${claim} ${generation} ${message.active}` : undefined;
+  return message.holds === undefined ? `${claim} ${generation} ${message.moves} ${message.floor}` : undefined;
 }
 
-/**
- * Takes the highest generation and floor, which is always safe. If each member granted a set in parts of its own, the
- * claimant would have to split that set into single shards.
- */
 function combine(alike: ShardMessages): ShardMessages[0] {
   const [shard, first] = alike[0] as ShardMessages[0];
-  if (alike.length === 1) return [shard, first];
-  const floors = alike.flatMap(([, each]) => (each.kind === "grant" ? (each.floor ?? []) : []));
-  const generation = Math.max(...alike.map(([, each]) => each.generation));
-  const slots = ([] as number[]).concat(...alike.map(([own, each]) => each.slots ?? own));
-  return [shard, { ...first, generation, slots, ...(floors.length > 0 && { floor: Math.max(...floors) }) }];
+  return [shard, { ...first, slots: ([] as number[]).concat(...alike.map(([own, { slots }]) => slots ?? own)) }];
 }
 
 function addTo(batch: Batch, shard: number, message: OwnershipMessage): void {

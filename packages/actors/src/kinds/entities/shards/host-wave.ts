@@ -19,11 +19,16 @@ export class HostWave {
   readonly #waits: Waits;
   readonly #arriving = new Set<string>();
   #endTag: (() => void) | undefined;
+  /** Ends the wave, because the alarms and workers of that member need a new owner. */
+  #hasLostMember = false;
 
   constructor(services: ActorServices) {
     this.#services = services;
     this.#waits = new Waits(services.node.clock);
-    services.onChange(() => this.#waits.check());
+    services.onChange((change) => {
+      this.#hasLostMember ||= change.kind === "membership" && change.from === "up";
+      this.#waits.check();
+    });
     services.onAdvertised(ARRIVING_KEY, () => this.#waits.check());
     services.onStop(() => this.#waits.end());
   }
@@ -62,15 +67,17 @@ export class HostWave {
   async #gather(): Promise<void> {
     const { clock } = this.#services.node;
     const until = clock.now() + LONGEST_WAVE_MS;
+    this.#hasLostMember = false;
     for (let awaited = this.#awaited(); awaited !== "" && clock.now() < until; awaited = this.#awaited()) {
       if (!(await this.#waits.holds(() => this.#awaited() !== awaited, STEP_MS))) return;
       // The tags of a member that has come up meanwhile may be unknown here.
-      if (this.#awaited() === "") await this.#services.caughtUp();
+      if (this.#awaited() === "" && !this.#hasLostMember) await this.#services.caughtUp();
     }
   }
 
   /** Changes whenever the wave makes progress, and is empty at its end. */
   #awaited(): string {
+    if (this.#hasLostMember) return "";
     const { members, self } = this.#services.node;
     const arriving = this.#services.advertised(ARRIVING_KEY);
     const others = [...members()].filter(
