@@ -53,7 +53,7 @@ export class Ownership {
         receive: (from, message) => this.states.receive(from, message),
         connected: (nodeId) => {
           this.states.connected(nodeId);
-          for (const group of this.#groups.values()) group.updateAll((machine, now) => machine.connected(nodeId, now));
+          for (const group of this.#groups.values()) group.connected(nodeId);
         },
         gone: (nodeId) => {
           this.states.gone(nodeId);

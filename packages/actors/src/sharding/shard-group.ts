@@ -274,6 +274,13 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.update([...this.table.distinct], change);
   }
 
+  /** @internal Repeats the claims to a member whose connection was opened or replaced. */
+  connected(nodeId: string): void {
+    this.type.choices();
+    const asking = [...this.table.distinct].filter(({ machine }) => machine.phase !== "idle" && !machine.isConfirmed);
+    if (asking.length > 0) this.update(asking, (machine, now) => machine.connected(nodeId, now));
+  }
+
   receive(from: string, messages: readonly (readonly [shard: number, OwnershipMessage])[]): void {
     this.type.choices();
     if (this.isStopped) return;
@@ -453,24 +460,17 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   async #leave(): Promise<void> {
     const { clock, self, singletons, turns } = this.services.node;
-    const owned = [...this.table.distinct].flatMap(({ numbers, runs }) => (runs ? numbers : []));
     this.isLeaving = true;
     const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (this.services.handover.deadline - clock.now()));
     this.delays?.giveUpAt(Math.min(clock.now() + stayMs, this.services.shared.shardDrain.givesUpAt));
-    this.type.choices();
     // Hosts that will leave, too, claim nothing.
-    this.#isUnclaimed = this.type.mayKeep?.() === true && this.type.hasSuccessor?.() === false;
-    const isAffected = ({ move }: Shard) => this.#isUnclaimed || move.owner === self.id;
-    this.reviewSlots([...this.table.distinct].filter(isAffected));
+    if (this.type.mayKeep?.() === true && this.type.hasSuccessor?.() === false) this.#stopUnclaimed();
+    this.type.choices();
+    this.reviewSlots([...this.table.distinct].filter(({ move }) => move.owner === self.id));
     for (const { move } of this.table.distinct) move.check();
     const shareMs = SHARE_OF_LEAVING * (this.services.handover.deadline - clock.now());
     const timer = new DeadlineTimer(clock, () =>
-      this.services.shared.backgroundSteps.add(this, () => {
-        this.type.choices();
-        if (this.isStopped || this.#isUnclaimed) return;
-        this.#isUnclaimed = true;
-        this.#reviewAll();
-      }),
+      this.services.shared.backgroundSteps.add(this, () => this.#stopUnclaimed()),
     );
     const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
     timer.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
@@ -487,11 +487,19 @@ export class ShardGroup implements ShardHost, ActivationHost {
       this.#onSettled(this.slots);
     });
     timer.stop();
-    if (this.#isUnclaimed && this.type.single === undefined) this.#tellGeneration(owned);
     // Wait for the end of the turn, when the last grants are sent. While the registry is unavailable, the next fences
     // depend on these grants.
     if (this.type.single === undefined && !this.isStopped) await turns.next();
     if (this.storage !== undefined && !this.isStopped) await this.storage.returned();
+  }
+
+  #stopUnclaimed(): void {
+    if (this.isStopped || this.#isUnclaimed) return;
+    this.#isUnclaimed = true;
+    this.type.choices();
+    const shards = [...this.table.distinct].filter(({ machine }) => machine.phase !== "idle");
+    if (this.type.single === undefined) this.#tellGeneration(shards.flatMap(({ numbers }) => numbers));
+    this.reviewSlots(shards);
   }
 
   /** Sends a grant that fits no claim. A node that claims these shards after the leave then still gets higher fences. */

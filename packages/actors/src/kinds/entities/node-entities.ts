@@ -275,9 +275,7 @@ export class NodeEntities {
     const group = () => this.#ownership.group(type);
     const nodes = new HostDirectory(services, type, placement, this.#ownerTables, () => {
       group()?.review();
-      known.routes.forEach((route) => {
-        route.review();
-      });
+      for (const route of Object.values(known.routes)) route.review();
       plan?.review();
     });
     const plans = () => [...this.#types.values()].flatMap((each) => each.plan ?? []);

@@ -216,12 +216,14 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    // The end of the tenure frees all locks with one write. A few are still removed, which saves their next owners a read.
-    const keepsRecords = this.#locks.size > BATCH_ENTRIES && this.#context.isLeaving();
+    // The end of the tenure frees all locks with one write. A few are removed with it, which saves their next owners a read.
+    const hasMany = this.#locks.size > BATCH_ENTRIES;
+    const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
       const at = lock.phase === "releasing" ? Math.max(dueAt, lock.cededUntil ?? dueAt) : dueAt;
-      if (keepsRecords && lock.phase === "releasing" && !this.#asked.has(lock)) this.#dueAt.delete(lock);
-      else if (at > now) this.#timer.ringBy(at);
+      if (keepsRecords && lock.phase === "releasing" && !this.#asked.has(lock)) {
+        if (hasMany) this.#dueAt.delete(lock);
+      } else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
     // Let actors join an attempt that locks ahead if their own lane is full, and would begin later.

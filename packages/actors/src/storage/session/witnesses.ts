@@ -167,12 +167,13 @@ export class Witnesses {
   }
 
   #tick(now: number, blockedMs: number): void {
-    const { members, self } = this.#services.node;
+    const { member, members, self } = this.#services.node;
     this.#blockedSumMs += blockedMs;
     const loop = this.#loop();
     const troubled = [...this.#sessions()].filter(({ aside, holds, tenants, tenure }) => {
-      // A blocked node without actors has nothing to give away, and all nodes are blocked when they start together.
-      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0) || (loop !== "free" && holds.users > 0);
+      // All nodes are blocked when they start or leave together. They have no actors to give away then, or do so anyway.
+      const mayRest = holds.users > 0 && member(self.id)?.status !== "leaving";
+      return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0) || (loop !== "free" && mayRest);
     });
     if (troubled.length === 0) return;
     const tenants = new Set(troubled.flatMap((session) => [...session.tenants].map(({ name }) => name)));

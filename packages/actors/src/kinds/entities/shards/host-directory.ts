@@ -43,6 +43,8 @@ export class HostDirectory {
   /** See {@link ownerTable}. */
   #owners: Int16Array = new Int16Array(0);
   readonly #onChange: () => void;
+  /** Whether the members have changed since the last review, and whether the hosts may have. */
+  #isDue = false;
   #isStale = false;
   /** Changes whenever shards may have other owners. */
   #version = 0;
@@ -65,11 +67,7 @@ export class HostDirectory {
     this.#type = type;
     this.placement = placement;
     this.#onChange = onChange;
-    const review = () => {
-      if (this.#isStale) return;
-      this.#isStale = true;
-      services.node.turns.later(this.refresh);
-    };
+    const review = () => this.#changed(true);
     this.vacated = new VacatedShards(services, type);
     this.#seating = new Seating(services.node.self.id);
     this.#timer = new DeadlineTimer(services.node.clock, review);
@@ -84,7 +82,14 @@ export class HostDirectory {
     services.onAdvertised(hostsKey(type), review);
     services.onAdvertised(this.#keptKey, review);
     services.onAdvertised(restingKey(hostsKey(type)), review);
-    services.onChange(review);
+    services.onChange((change) => {
+      if (change.kind === "leadership") return;
+      const keys = [hostsKey(type), this.#keptKey, restingKey(hostsKey(type))];
+      // A member that is no host matters only for the seat of this node, which depends on the releases of all members.
+      this.#changed(
+        this.#tag?.hasSeat === true || keys.some((key) => services.advertised(key).has(change.member.node.id)),
+      );
+    });
     this.#review();
   }
 
@@ -110,9 +115,10 @@ export class HostDirectory {
    * @returns a number that changes with the owners
    */
   readonly refresh = (): number => {
-    if (this.#isStale) {
-      this.#isStale = false;
-      this.#review();
+    if (this.#isDue) {
+      const isStale = this.#isStale;
+      this.#isDue = this.#isStale = false;
+      if (isStale) this.#review();
       this.#onChange();
     }
     return this.#version;
@@ -161,7 +167,7 @@ export class HostDirectory {
   /** Must be called when {@link plan} has changed, or all shards need a review for another reason. */
   replanned(): void {
     this.#version++;
-    this.#isStale = true;
+    this.#isDue = this.#isStale = true;
     this.refresh();
   }
 
@@ -174,6 +180,12 @@ export class HostDirectory {
   nextOwnerOf(shard: number): UniqueNode | undefined {
     const keeper = this.#keepers.get(shard);
     return keeper === undefined || keeper.id === this.#services.node.self.id ? this.#placedOn(shard) : keeper;
+  }
+
+  #changed(concernsHosts: boolean): void {
+    if (!this.#isDue) this.#services.node.turns.later(this.refresh);
+    this.#isDue = true;
+    this.#isStale ||= concernsHosts;
   }
 
   #placedOn(shard: number): UniqueNode | undefined {

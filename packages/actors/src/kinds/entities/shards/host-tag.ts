@@ -34,6 +34,11 @@ export class HostTag {
     return this.#waitsUntil;
   }
 
+  /** Whether the tag has its last field. */
+  get hasSeat(): boolean {
+    return this.#text !== this.#fields;
+  }
+
   /** Advertises the seat that this node has by its own plan. */
   follow(self: PlacedNode): void {
     const now = this.#services.node.clock.now();
