@@ -11,6 +11,8 @@ import type { HandoverStates } from "./handover/handover-states.js";
  * because nodes that start together each claim shards that they will not own once they know the others.
  */
 const YIELD_MS = 20;
+/** A leaving node with so few actors stops them together. */
+const FEW_ACTORS = 100;
 
 interface DecidedShard {
   readonly host: ActivationHost & {
@@ -100,7 +102,9 @@ export class ShardContext implements OwnershipMachineContext {
    */
   mayStopUnclaimed(): boolean {
     if (this.#shard.residents.size === 0 || this.#turnToStop === "now") return true;
-    if (this.#turnToStop === undefined) this.#awaitTurnToStop();
+    if (this.#turnToStop !== undefined) return false;
+    if (this.#shard.host.services.handover.instances <= FEW_ACTORS) return true;
+    this.#awaitTurnToStop();
     return false;
   }
 
