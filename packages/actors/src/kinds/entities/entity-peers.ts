@@ -2,6 +2,7 @@ import { lacks, supports } from "@rollcall/membership/internal";
 import { type ActorServices, integer, list, text } from "../../kernel/index.js";
 import type { OwnershipMessage } from "../../sharding/index.js";
 import { joinTypes, readBatch, type ShardMessages, writeBatch } from "./shards/claim-batch.js";
+import { atEndOfTurn } from "./shards/end-of-turn.js";
 import { fromBits, toBits } from "./shards/shard-set.js";
 
 /** Topic of the messages about owners. */
@@ -66,7 +67,7 @@ export class EntityPeers {
 
   /** Sends the message of a shard together with the others of this turn. */
   readonly send = (to: string, type: string, shard: number, message: OwnershipMessage): void => {
-    if (this.#batches.size === 0) this.#services.node.turns.later(() => this.#sendBatches());
+    if (this.#batches.size === 0) atEndOfTurn(this.#services, () => this.#sendBatches());
     const batch = this.#batches.get(to)?.get(type) ?? this.#beginBatch(to, type);
     const { slots: shards } = message;
     if (shards === undefined || !lacks(this.#services.node.minorVersion(to), "shardSets")) batch.push([shard, message]);

@@ -4,6 +4,7 @@ import type { UniqueNode } from "@rollcall/membership";
 import { lacks } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../../kernel/index.js";
 import { hostsKey, restingHosts, restingKey } from "../../../sharding/index.js";
+import { atEndOfTurn } from "./end-of-turn.js";
 import { HASH_VERSION, SHARDS } from "./entity-name.js";
 import { HostTag, readSeatTag } from "./host-tag.js";
 import { areSame, type OwnerTables } from "./owner-table.js";
@@ -183,7 +184,7 @@ export class HostDirectory {
   }
 
   #changed(concernsHosts: boolean): void {
-    if (!this.#isDue) this.#services.node.turns.later(this.refresh);
+    if (!this.#isDue) atEndOfTurn(this.#services, this.refresh);
     this.#isDue = true;
     this.#isStale ||= concernsHosts;
   }
