@@ -193,9 +193,7 @@ export class Drain {
 
   #report(cell: ActorCell): void {
     const { actors, handover, node } = this.#context;
-    const isStored = actors.isStored(cell);
-    // Such an actor only waits for its turn to stop.
-    if (isStored && cell.current === "onStop" && cell.storage?.isCommitting !== true) return;
+    if (actors.isAsGoodAsStopped(cell)) return;
     handover.cut();
     const details = { actor: cell.name, waitedFor: cell.concurrentCalls[0]?.method ?? actors.workOf(cell) };
     const limit = handover.deadline === Infinity ? "settings.leave.stepTimeoutMs" : "graceMs";
@@ -206,7 +204,7 @@ export class Drain {
         "a worker did not stop in time. Pass the signal of run() to everything that it awaits",
       );
     } else if (actors.moves(cell)) {
-      const outcome = isStored ? ". Its confirmed writes are stored" : ", and may have lost its state";
+      const outcome = actors.isStored(cell) ? ". Its confirmed writes are stored" : ", and may have lost its state";
       node.logger.error(details, `a singleton or an entity did not stop in time${outcome}. ${advice}`);
     } else node.logger.warn(details, `an actor did not stop in time. ${advice}`);
   }

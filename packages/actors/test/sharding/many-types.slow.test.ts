@@ -108,3 +108,12 @@ it("a stored entity that is given up is not said to have lost its state", async 
   await world.clock.settle(system.shutdown());
   expect(world.errors).toEqual([expect.stringContaining("did not stop in time. Its confirmed writes are stored")]);
 });
+
+it("stored entities that only wait for their turn to stop do not count as cut when the time is up", async () => {
+  await using world = new ManyTypes(1);
+  const [host] = await world.add(1);
+  await world.addToKeys(host, 5);
+  Object.assign(actorsOf(host.system).node.turns, { tryStep: () => false, step: () => new Promise(() => {}) });
+  await world.clock.settle(host.system.stopping.leave(2_000));
+  expect([world.errors, host.system.stopping.hasCutActors()]).toEqual([[], false]);
+});

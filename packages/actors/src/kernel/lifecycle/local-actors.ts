@@ -107,6 +107,11 @@ export class LocalActors implements CalledActors, CellOwner {
     return this.#runtime.virtual(name)?.isStored?.(name) === true;
   }
 
+  /** @internal Whether an actor runs no code and has nothing to store, and only waits for its turn to stop. */
+  isAsGoodAsStopped(cell: ActorCell): boolean {
+    return cell.current === "onStop" && cell.storage?.isCommitting !== true && this.isStored(cell);
+  }
+
   awaitsRun({ name }: ActorCell): boolean {
     return this.#runtime.virtual(name)?.awaitsRun?.(name) === true;
   }
@@ -257,8 +262,9 @@ export class LocalActors implements CalledActors, CellOwner {
     return runtime.refTo(new ActorId(runtime.node.self, name), group.table.shape, group.table.className);
   }
 
-  onStopped({ group, isWorking, name }: ActorCell, error: unknown): void {
-    if (error !== undefined || isWorking) this.#runtime.handover.cut();
+  onStopped(cell: ActorCell, error: unknown): void {
+    const { group, isWorking, name } = cell;
+    if (error !== undefined || (isWorking && !this.isAsGoodAsStopped(cell))) this.#runtime.handover.cut();
     this.#cells.delete(name);
     group.countActors(-1);
     if (group.size === 0) this.#groups.delete(group.table);

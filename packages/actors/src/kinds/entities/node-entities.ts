@@ -43,6 +43,8 @@ const STATES_TOPIC = "$entities.states";
 const REMOVE_MS = 30_000;
 /** How often a new node looks whether its types have a host, in milliseconds. */
 const HOST_POLL_MS = 20;
+/** The first call to a new host takes about so many round trips, to members and to the store. */
+const ROUND_TRIPS = 10;
 
 /** A type of entities on one node. */
 interface KnownType extends RoutedType {
@@ -233,18 +235,22 @@ export class NodeEntities {
 
   /**
    * @internal Resolves when calls can reach the owners of the hosted types: the hosts that start together know each
-   * other, and all members have read the claims of this node. The caller has to limit the wait.
+   * other, and all members have read the claims of this node, and respond quickly. The caller has to limit the wait.
    */
   async reachable(signal: AbortSignal): Promise<void> {
+    const { clock, settings } = this.#services.node;
     const lacksHost = ({ host, nodes }: KnownType) => host !== undefined && nodes.nodes.length === 0 && !nodes.problem;
     const isClaiming = ({ host }: KnownType) => host?.group.slots.some(({ machine }) => machine.phase === "claiming");
     if (this.#wave.isCalm && ![...this.#types.values()].some((type) => lacksHost(type) || isClaiming(type))) return;
     // The offers of this node follow a comparison with the members, and this one ends after it.
     await this.#services.caughtUp();
-    while (!signal.aborted && [...this.#types.values()].some(lacksHost))
-      await sleep(this.#services.node.clock, HOST_POLL_MS, signal);
-    await this.#wave.pending;
-    if (!signal.aborted) await this.#ownership.preVoted();
+    while (!signal.aborted && [...this.#types.values()].some(lacksHost)) await sleep(clock, HOST_POLL_MS, signal);
+    for (let isQuick = false; !isQuick && !signal.aborted; ) {
+      await this.#wave.over();
+      const askedAt = clock.now();
+      await this.#ownership.preVoted();
+      isQuick = clock.now() - askedAt <= settings.callTimeoutMs / ROUND_TRIPS;
+    }
   }
 
   /** Fails the calls that wait for an owner, and all later calls. */
