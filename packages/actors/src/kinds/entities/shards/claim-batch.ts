@@ -53,9 +53,10 @@ function keyOf(message: OwnershipMessage): string | undefined {
   return message.holds === undefined ? `${claim} ${generation} ${message.moves} ${message.floor}` : undefined;
 }
 
+/** The lowest shard stands for the set, so that the equal sets of several types are encoded alike. */
 function combine(alike: ShardMessages): ShardMessages[0] {
-  const [shard, first] = alike[0] as ShardMessages[0];
-  return [shard, { ...first, slots: ([] as number[]).concat(...alike.map(([own, { slots }]) => slots ?? own)) }];
+  const slots = ([] as number[]).concat(...alike.map(([own, message]) => message.slots ?? own));
+  return [Math.min(...slots), { ...(alike[0] as ShardMessages[0])[1], slots }];
 }
 
 function addTo(batch: Batch, shard: number, message: OwnershipMessage): void {
