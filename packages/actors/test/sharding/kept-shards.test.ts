@@ -12,11 +12,7 @@ it("the next owner of a shard that another node keeps does not depend on whether
   const [here, there] = systems.map(
     (system) => new HostDirectory(actorsOf(system), "box", rendezvous(), new OwnerTables(), () => {}),
   );
-  here?.host(
-    { capacity: 1, zone: undefined },
-    () => {},
-    () => {},
-  );
+  here?.host({ capacity: 1, zone: undefined }, () => {});
   for (const directory of [there, here]) {
     directory?.keep(new Set([0]));
     await world.clock.advance(1_000);

@@ -5,7 +5,6 @@ it("a hundred nodes with thirty types start with few messages, and lock only the
   await using world = new ManyTypes(30);
   const hosts = await world.add(100);
   expect(hosts.reduce((sum, host) => sum + ownedShards(host), 0)).toBe(30 * 1_024);
-  console.log(world.bytesOfTypeAndPair, world.messages / (100 * 99));
   expect(world.bytesOfTypeAndPair).toBeLessThan(1_000);
   expect(world.messages / (100 * 99)).toBeLessThan(15);
   expect(await world.addToKeys(hosts[0], 10)).toEqual([1]);
