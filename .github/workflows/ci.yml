@@ -26,7 +26,7 @@ jobs:
       matrix:
         part: >-
           ${{ fromJSON(inputs.nightly
-          && '["registries", "more-registries", "databases", "system", "linearizability", "extensions", "released", "packaging", "mutants", "seeds", "scale"]'
+          && '["registries", "more-registries", "databases", "system", "linearizability", "extensions", "released", "packaging", "ownership", "mutants", "seeds", "scale"]'
           || '["checks", "simulations", "tests", "servers", "packages"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -32,7 +32,23 @@ export const NIGHTLY_PARTS: Readonly<Record<string, Part>> = {
   extensions: { paths: inside("integration", "docs/", "extensions/") },
   released: { paths: ["integration/released/"] },
   packaging: { paths: ["integration/packaging/"] },
-  mutants: { paths: ["packages/", "adapters/mdns/test/", ...inside("integration/tools", "fuzz/", "simulate/")] },
+  ownership: { paths: ["packages/actors/"] },
+  mutants: {
+    paths: [
+      ...inside(
+        "packages",
+        "cluster/",
+        "conformance/",
+        "core/",
+        "create-discovery/",
+        "join/",
+        "management/",
+        "membership/",
+      ),
+      "adapters/mdns/test/",
+      ...inside("integration/tools", "fuzz/", "simulate/"),
+    ],
+  },
   seeds: {
     steps: [
       // The gate runs the first seeds of these tests and simulations.

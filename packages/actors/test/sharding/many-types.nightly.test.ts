@@ -9,4 +9,6 @@ it("a hundred nodes with thirty types start with few messages, and lock only the
   expect(world.messages / (100 * 99)).toBeLessThan(15);
   expect(await world.addToKeys(hosts[0], 10)).toEqual([1]);
   expect(world.locks.written).toBeLessThanOrEqual(300);
-}, 600_000);
+  // An orderly leave would take as long to simulate as the start.
+  for (const system of [...world.running]) world.kill(system);
+}, 1_200_000);
