@@ -154,6 +154,9 @@ export class Turn implements CallEnd, Output, OutputScope {
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
     if (this.undoneRead !== undefined) return this.gate.refuseUndone(this.undoneRead);
     if (this.needsMark) this.gate.mark(this);
+    // A task or a timer may have read such a write before its actor was given up.
+    if (this.gate.hasLostWrite && (this.onUndoneRead !== undefined || this.gate.dependsOnDraft(this)))
+      this.isStale = true;
     // Send at once if the gate is open, or if the actor has ended and this turn has read no stale state. A timer or a
     // connection that the actor has created may outlive the actor, and serve other code.
     if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded && !this.isStale))
@@ -195,6 +198,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   declare private dependants: Dependants | undefined;
   /** @internal Whether any work has read a write that was undone. */
   declare hasUndoneRead: boolean | undefined;
+  /** @internal Whether the instance has ended with a write that was not confirmed. */
+  declare hasLostWrite: boolean | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
@@ -741,6 +746,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   #close(phase: "dropped" | "ended"): void {
+    if (this.contents.hasDraft() || this.#due !== "nothing" || this.#inFlight !== undefined) this.hasLostWrite = true;
     const outputs = [this.#durable, this.#inFlight?.outputs, this.#next].flatMap((list) => list?.splice(0) ?? []);
     this.#durable = undefined;
     this.#phase = phase;

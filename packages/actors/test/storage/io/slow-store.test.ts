@@ -59,6 +59,24 @@ it.each([
   expect(new Set(await world.clock.settle(Promise.all(outcomes)))).toEqual(new Set([1]));
 });
 
+it("a timer that has read a write which is lost with its instance calls no other actor", async () => {
+  await using world = new StoredWorld({ hookTimeoutMs: 1_000 });
+  const { boxes } = await world.add();
+  const hanging = world.call(boxes.get("a"), (storage, { clock }) => {
+    storage.set("count", 5);
+    clock.schedule(10, async () => {
+      const count = storage.get<number>("count");
+      await sleep(world.clock, 20_000);
+      await boxes.get("b").add(count).catch(codeOf);
+    });
+    return new Promise(() => {});
+  });
+  await world.outcome(hanging);
+  await world.add();
+  await world.clock.advance(30_000);
+  expect([world.stored("a"), world.stored("b")]).toEqual([undefined, undefined]);
+});
+
 it.each(["joins", "leaves"])("a running key does not wait for the unused locks when a node %s", async (event) => {
   await using world = new SlowWorld();
   const [caller, owner] = (await addMany(world, 2)) as [StoredNode, StoredNode];
