@@ -318,7 +318,8 @@ export class JobRunner {
   async #announce(at: number): Promise<void> {
     const { announce, claims, clock, logger, name } = this.#context;
     const { after, unfinished = [], ...rest } = this.#progress;
-    const progress = { ...rest, after: Math.max(after, at), last: at, unfinished: [...new Set([...unfinished, at])] };
+    const reached = this.#again.includes(at) ? after : Math.max(after, at);
+    const progress = { ...rest, after: reached, last: at, unfinished: [...new Set([...unfinished, at])] };
     this.#isAnnouncing = true;
     this.#announced = at;
     this.#timer = clock.schedule(SLOW_ANNOUNCEMENT_MS, () => {
