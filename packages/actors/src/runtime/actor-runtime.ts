@@ -110,7 +110,8 @@ export class ActorRuntime extends ActorServices {
   /** @internal */
   readonly shared: NodeServices;
   #nextCatchUp: Promise<void> | undefined;
-  #drain: Drain | undefined;
+  /** @internal */
+  drain: Drain | undefined;
   /** `leaving`: calls from other nodes are refused. `stopped`: all calls are. */
   #state: "running" | "leaving" | "stopped" = "running";
 
@@ -348,14 +349,17 @@ export class ActorRuntime extends ActorServices {
    * @param onProgress see {@link progressed}. A system of the first release passes none
    * @param deadline when the node stops waiting, by its clock
    */
-  async leave(onProgress = () => {}, deadline = Infinity): Promise<void> {
+  async leave(onProgress = () => {}, deadline = Infinity, stepTimeoutMs?: number): Promise<void> {
     if (this.#state !== "running") return;
     this.handover.endBy(deadline);
-    this.#drain = new Drain({ node: this.node, actors: this.#actors, handover: this.handover, onProgress });
-    await this.#drain.handOver(this.hooks.leave(this.#drain.progressed));
+    this.drain = new Drain(
+      { node: this.node, actors: this.#actors, handover: this.handover, onProgress },
+      stepTimeoutMs,
+    );
+    await this.drain.handOver(this.hooks.leave(this.drain.progressed));
     if (this.#state === "running") this.#state = "leaving";
     this.#actors.isLeaving = true;
-    await this.#drain.drain();
+    await this.drain.drain();
     // The last answers must be sent before the other nodes learn that this node is down, which fails pending calls.
     await this.peers.sent();
     this.peers.finish();
@@ -389,7 +393,7 @@ export class ActorRuntime extends ActorServices {
 
   /** @internal Leaving has made no progress for the time of a step. @returns whether to wait once more */
   stalled(): boolean {
-    return this.#drain?.stalled() ?? false;
+    return this.drain?.stalled() ?? false;
   }
 
   /** Logs the error of an actor's hook, which no caller receives. */
@@ -401,7 +405,7 @@ export class ActorRuntime extends ActorServices {
   stop(): void {
     if (this.#state === "stopped") return;
     this.#state = "stopped";
-    this.#drain?.cut();
+    this.drain?.cut();
     this.#local.close();
     this.hooks.stop();
     this.shared.stop();

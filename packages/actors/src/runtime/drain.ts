@@ -17,6 +17,8 @@ const STALLS_OF_HANDOVER = 3;
 const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
 /** Number of stalls for which states wait for a member that is busy. */
 const STALLS_OF_RECIPIENTS = 4;
+/** For a system of an earlier release, which does not pass `settings.leave.stepTimeoutMs`. */
+const DEFAULT_STEP_MS = 2_000;
 /** While other actors make progress, the busy ones are noted this often, in milliseconds. */
 const NOTE_EVERY_MS = 500;
 /** A note reads all actors. So the pause after it grows with their number, or the node would do little else. */
@@ -52,6 +54,8 @@ export interface DrainContext {
  * deadline, that alone limits calls and hooks: the program has said how much time it has.
  */
 export class Drain {
+  /** `settings.leave.stepTimeoutMs` */
+  readonly stepMs: number;
   readonly #context: DrainContext;
   #onStall: (() => void) | undefined;
   /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
@@ -61,7 +65,8 @@ export class Drain {
   /** When the time limit of the step last began. */
   #waitsSince = 0;
 
-  constructor(context: DrainContext) {
+  constructor(context: DrainContext, stepMs = DEFAULT_STEP_MS) {
+    this.stepMs = stepMs;
     this.#context = context;
   }
 
@@ -95,7 +100,7 @@ export class Drain {
       if (busy.length > 0 && handover.deadline !== Infinity) return;
       for (const [cell, seen] of busy) {
         // The progress of other actors only puts this off until the next stall.
-        if (++seen.stalls >= STALLS_OF_HANDOVER || now - seen.since >= limitMs) this.#abandon(cell);
+        if (++seen.stalls >= STALLS_OF_HANDOVER || now - seen.since >= limitMs) this.abandon(cell);
       }
       // The members that have downed a node take no states from it.
       const awaitsRecipient = handover.pending > 0 && node.standing(node.self.id) === "member";
@@ -119,7 +124,7 @@ export class Drain {
     };
     const abandon = () => {
       this.#noteBusy();
-      for (const [cell, { since }] of [...this.#busy]) if (since <= notedAt) this.#abandon(cell);
+      for (const [cell, { since }] of [...this.#busy]) if (since <= notedAt) this.abandon(cell);
     };
     return [clock.schedule(HANGS.from * leftMs, note), clock.schedule(HANGS.until * leftMs, abandon)];
   }
@@ -133,7 +138,7 @@ export class Drain {
       return behind.length > 0;
     };
     const abandon = () => {
-      for (const cell of actors.all) if (cell.hasWork || leftMs === Infinity) this.#abandon(cell);
+      for (const cell of actors.all) if (cell.hasWork || leftMs === Infinity) this.abandon(cell);
     };
     const leftMs = Math.max(0, handover.deadline - node.clock.now());
     const timers =
@@ -180,7 +185,8 @@ export class Drain {
     this.#context.onProgress();
   }
 
-  #abandon(cell: ActorCell): void {
+  /** Gives up an actor that has not stopped in time, and logs that. */
+  abandon(cell: ActorCell): void {
     const { self } = this.#context.node;
     this.#report(cell);
     cell.abandon(({ method }) => {

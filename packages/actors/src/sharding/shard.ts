@@ -172,6 +172,7 @@ export class Shard implements CalledShard, MovingShard, ActivationShard {
     // While a move waits for actors, start another actor only for a call from this node. A stopping actor may wait for
     // that call, and the next owner waits for the stopping actor.
     if (this.move.isFinishing) return hasOwn && !this.#isDisputed() && !this.move.isParked(name);
+    if (this.move.isLast && !hasOwn) return false;
     return this.isOpen && !this.move.isParked(name) && (this.#failures?.has(name) || !this.fence.delays(name));
   }
 

@@ -261,7 +261,9 @@ export class ClusterSystem implements AsyncDisposable {
    * node responds:
    *
    * - A call or a hook of a singleton or an entity gets 6 s. Then its state is lost, and the call fails with
-   *   `NODE_DOWN`. After a slow call, `onPassivate` gets at least 4 s.
+   *   `NODE_DOWN`. One that begins during the leave, such as `onPassivate` after a slow call, gets at least 4 s.
+   * - The other keys of a slow entity's shard handle calls for about 7 s. Then the calls of other nodes wait for the
+   *   next owner. If an entity of that shard was given up, the others get 4 s from then on to stop.
    * - If all members are busy or unreachable, states wait for 8 s. Then they are lost.
    * - An `onLeave` hook gets 2 s.
    * - Other actors get 2 s for their mailboxes and `onStop`. Calls that have not begun then fail with `SHUT_DOWN`.

@@ -121,7 +121,7 @@ export class NodeEnding {
     sharedAddress.stop();
     await actors.running?.untilMovable?.(actorsEndAt);
     if (actorsEndAt < Infinity) await actors.running?.beforeLeaving?.(actorsEndAt);
-    const leaveActors = async (onProgress: () => void) => actors.running?.leave(onProgress, actorsEndAt);
+    const leaveActors = async (onProgress: () => void) => actors.running?.leave(onProgress, actorsEndAt, stepTimeoutMs);
     const onStall = () => actors.running?.stalled?.() ?? false;
     const windUp = () =>
       this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
@@ -180,7 +180,7 @@ export class NodeEnding {
         resolve(isDone);
       };
       const done = () => end(true);
-      const onProgress = () => timer.ringAt(Math.min(this.#clock.now() + withinMs, latest));
+      const onProgress = () => timer.ringAt(Math.min(this.#clock.now() + Math.max(1, withinMs), latest));
       onProgress();
       work(onProgress).then(done, done);
     });

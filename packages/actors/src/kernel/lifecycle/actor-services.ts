@@ -73,6 +73,8 @@ export abstract class ActorServices {
   readonly wholeBytes: number;
   /** @internal */
   readonly handover = new HandoverTally();
+  /** @internal Set when the node leaves. */
+  abstract readonly drain: { readonly stepMs: number; abandon(cell: ActorCell): void } | undefined;
   /** @internal */
   readonly waitingBytes: WaitingBytes;
   /** @internal */

@@ -4,6 +4,7 @@ import { titleOf } from "../../kernel/index.js";
 import type { Activation, ActivationHost } from "../activations/activation.js";
 import { OWNERSHIP_LIMITS } from "../definition/type-options.js";
 import type { OwnershipMachine } from "../grants/ownership-machine.js";
+import { LastAttempt } from "./last-attempt.js";
 import { ReentrantCalls } from "./reentrant-calls.js";
 
 /** How long the other actors of a shard wait for a slow one, and the pause between two checks. In milliseconds. */
@@ -37,7 +38,7 @@ export interface MovingShard {
  *
  * If the hooks of the whole shard are slow, each further attempt waits twice as long for them. A task does not keep its
  * shard on a node that is downed, cut off or resting because of a fault, or that ceases to host the type. The task's
- * signal then aborts at once.
+ * signal then aborts at once. A node that leaves keeps a shard only until the {@link LastAttempt}.
  */
 export class ShardMove {
   /** Set while the move does not begin, because the next owner may not get its grants. See `DelayedMoves`. */
@@ -56,6 +57,7 @@ export class ShardMove {
   /** Slow actors that have stopped while the node leaves. If they started again, no attempt might succeed. */
   #parked: Set<string> | undefined;
   #reentrant: ReentrantCalls | undefined;
+  #last: LastAttempt | undefined;
   #timer: Timer | undefined;
 
   constructor(shard: MovingShard) {
@@ -82,6 +84,11 @@ export class ShardMove {
     const { member, self } = this.#shard.host.services.node;
     const status = member(self.id)?.status;
     return this.#shard.machine.hasToEnd || (status !== "up" && status !== "leaving");
+  }
+
+  /** @internal Whether the node leaves, and has no time for further attempts. */
+  get isLast(): boolean {
+    return this.#last?.isDue === true;
   }
 
   /** Whether an actor that ran when the attempt began has not stopped yet. */
@@ -181,6 +188,7 @@ export class ShardMove {
   stopped(activation: Activation): void {
     if (!this.isPending) return;
     const wasAwaited = this.#awaited?.delete(activation) === true;
+    if (activation.cell.isWorking) this.#last?.sawHang();
     if (wasAwaited) this.#shard.host.services.progressed();
     if (this.#keptFor === undefined) this.#finish();
     else if (wasAwaited) {
@@ -205,6 +213,7 @@ export class ShardMove {
     if (!this.isPending) return;
     const { host } = this.#shard;
     this.#serveReentrant();
+    this.#endLastAttempt();
     const inCalls = [...(this.#awaited ?? [])].filter(
       (activation) => (activation.cell.isStopping || this.#reentrant?.has(activation)) && activation.isInCall,
     );
@@ -218,7 +227,7 @@ export class ShardMove {
       const hooksMs = Math.max(backoffMs(this.#failures, PATIENCE_MS), 3 * (host.storage?.latencyMs ?? 0));
       const patienceMs = inCalls.length > 0 ? PATIENCE_MS : hooksMs;
       // Postpone a slow attempt, unless the other actors could not handle calls here either.
-      const canServe = !host.storage?.isTenureLate && !host.isCordoned;
+      const canServe = !host.storage?.isTenureLate && !host.isCordoned && !this.isLast;
       if (host.type.single === undefined && this.#slowForMs() >= patienceMs && canServe) this.postpone();
     } else if (this.#mayTryAgain()) {
       this.#release();
@@ -232,7 +241,7 @@ export class ShardMove {
     this.#holdsTasksUntil = undefined;
     if (this.#since === undefined && this.#keptFor === undefined) return;
     this.#timer?.cancel();
-    this.#timer = this.#since = this.#awaited = this.#parked = this.#reentrant = undefined;
+    this.#timer = this.#since = this.#awaited = this.#parked = this.#reentrant = this.#last = undefined;
     this.#failures = this.#notBefore = 0;
     this.#release();
   }
@@ -246,11 +255,20 @@ export class ShardMove {
     const slow = [...(this.#awaited ?? [])].filter(
       (each) => isInReentrantCall(each) && each.mayServeAgain && each.stopsOnlyForMove,
     );
-    if (slow.length === 0 || host.storage?.isTenureLate) return;
+    if (slow.length === 0 || host.storage?.isTenureLate || this.isLast) return;
     this.#reentrant ??= new ReentrantCalls(host);
     if (!this.#reentrant.isDue(this.#slowForMs())) return;
     this.postpone();
     for (const each of slow) this.#reentrant?.serve(each);
+  }
+
+  #endLastAttempt(): void {
+    const { host, residents } = this.#shard;
+    if (!this.#last?.isOver || this.#slowForMs() < PATIENCE_MS) return;
+    const { drain, handover } = host.services;
+    // A call of this node can start an actor during the attempt. That actor gets its usual time, if there is any.
+    const overdue = handover.deadline === Infinity ? (this.#awaited ?? []) : residents.values();
+    for (const { cell } of [...overdue]) if (cell.isWorking) drain?.abandon(cell);
   }
 
   #slowForMs(): number {
@@ -300,7 +318,7 @@ export class ShardMove {
 
   #mayTryAgain(): boolean {
     const { isLeaving, services } = this.#shard.host;
-    if (this.isFinal) return true;
+    if (this.isFinal || this.isLast) return true;
     if (this.#keptFor === "state") return isLeaving;
     if ((this.#awaited?.size ?? 0) > 0) return false;
     return isLeaving || (services.node.clock.now() >= this.#notBefore && !this.#hasToWait());
@@ -333,7 +351,10 @@ export class ShardMove {
     this.#timer?.cancel();
     const { host } = this.#shard;
     const { clock, turns } = host.services.node;
-    this.#timer = clock.schedule(PATIENCE_MS, async () => {
+    const { drain, handover } = host.services;
+    if (drain !== undefined && this.#keptFor !== undefined && host.type.single === undefined)
+      this.#last ??= new LastAttempt(clock, drain.stepMs, handover.deadline);
+    this.#timer = clock.schedule(Math.min(PATIENCE_MS, this.#last?.changesInMs ?? Infinity), async () => {
       // An actor that only waits in the queue for its stop is not slow, so the check waits in the same queue.
       await turns.step();
       if (!host.isStopped) this.check();

@@ -1,5 +1,7 @@
+import type { ClusterSettings } from "@rollcall/cluster";
 import { withOptions } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
+import { leaveWithin } from "../../../../cluster/test/sides/leave-within.js";
 import { codeOf, countingFrom, MisbehavingWorld, NEVER, neighbours, readAll } from "../../support/misbehaving-world.js";
 
 const [MISBEHAVING, POLITE, THIRD] = neighbours(3) as [string, string, string];
@@ -95,6 +97,61 @@ describe("a node that leaves", () => {
     expect(world.logged).toMatchObject([
       { waitedFor: "add", message: expect.stringContaining("may have lost its state") },
     ]);
+  });
+
+  describe.each([
+    { graceMs: Infinity, withinMs: 12_000 },
+    { graceMs: 20_000, withinMs: 20_000 },
+  ])("within $graceMs ms", ({ graceMs, withinMs }) => {
+    it.each([1_500, 3_000, NEVER])("hands a shard over although calls of %d ms keep arriving", async (callMs) => {
+      await using world = new MisbehavingWorld();
+      const [staying, leaving] = [await world.add(), await world.add()];
+      const caller = world.keepCalling(staying.tallies.get(POLITE));
+      const calls: Promise<number | string>[] = [];
+      const traffic = (async () => {
+        for (const key of neighbours(25, "slow")) {
+          calls.push(withOptions(staying.tallies.get(key), { timeoutMs: 30_000 }).add(callMs).catch(codeOf));
+          await world.take(900);
+        }
+      })();
+      await world.clock.advance(100);
+      await world.clock.settle(leaveWithin(leaving.system, graceMs), withinMs);
+      await world.clock.settle(traffic);
+      const outcomes = await caller.stop();
+      expect(outcomes).toEqual(countingFrom(1, outcomes));
+      const results = await world.clock.settle(Promise.all(calls));
+      const { lostStates = 0 } = await leaving.system.terminated;
+      expect(lostStates).toBe(results.filter((result) => result === "NODE_DOWN").length);
+      if (callMs !== NEVER) expect(new Set(results)).toEqual(new Set([1]));
+    });
+  });
+
+  it.each([
+    { trouble: "hangs", habit: { passivateMs: NEVER }, isOwn: true, graceMs: Infinity },
+    { trouble: "throws", habit: { failures: NEVER }, isOwn: false, graceMs: 25_000 },
+  ])("keeps the states of slow neighbours of an onPassivate that $trouble", async ({ habit, isOwn, graceMs }) => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    world.habits.set(MISBEHAVING, habit);
+    await world.outcome(staying.tallies.get(MISBEHAVING).add());
+    const left = leaveWithin(leaving.system, graceMs);
+    for (const key of neighbours(30, "slow")) {
+      void (isOwn ? leaving : staying).tallies.get(key).add(3_000).catch(codeOf);
+      await world.clock.advance(900);
+    }
+    await world.clock.settle(left);
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
+  });
+
+  it("ends at once with a stepTimeoutMs of 0", async () => {
+    const configure = ({ leave }: ClusterSettings) => void Object.assign(leave, { stepTimeoutMs: 0 });
+    await using world = new MisbehavingWorld({}, { configure });
+    const [staying, leaving] = [await world.add(), await world.add()];
+    await world.outcome(staying.tallies.get(POLITE).add());
+    const slow = staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
+    await world.clock.advance(50);
+    await world.clock.settle(leaving.system.shutdown(), 100);
+    expect(await world.outcome(slow)).toBe("NODE_DOWN");
   });
 
   it("needs seconds for thousands of entities whose onPassivate takes 400 ms", async () => {
