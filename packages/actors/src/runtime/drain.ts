@@ -15,6 +15,8 @@ import {
 const STALLS_OF_HANDOVER = 3;
 /** Enough for a call and the hook after it. Actors that keep receiving calls must not keep the node for ever. */
 const MAX_STALLS = 2 * STALLS_OF_HANDOVER;
+/** Steps after which overdue calls and hooks are given up without a further stall. Their shards then move in time. */
+const STEPS_OF_OVERDUE = MAX_STALLS - 0.25;
 /** Number of stalls for which states wait for a member that is busy. */
 const STALLS_OF_RECIPIENTS = 4;
 /** For a system of an earlier release, which does not pass `settings.leave.stepTimeoutMs`. */
@@ -90,7 +92,7 @@ export class Drain {
     let total = 0;
     let forRecipients = 0;
     this.#waitsSince = node.clock.now();
-    const timers = handover.deadline === Infinity ? [] : this.#abandonBefore(handover.deadline);
+    const timers = handover.deadline === Infinity ? [this.#abandonOverdue()] : this.#abandonBefore(handover.deadline);
     await this.#step(hooks, (skip) => {
       const now = node.clock.now();
       const limitMs = STALLS_OF_HANDOVER * (now - this.#waitsSince);
@@ -110,6 +112,15 @@ export class Drain {
       skip();
     }).finally(() => {
       for (const timer of timers) timer.cancel();
+    });
+  }
+
+  /** Each actor that is given up lets a shard move. That progress must not put off the others for ever. */
+  #abandonOverdue(): Timer {
+    return this.#context.node.clock.schedule(STEPS_OF_OVERDUE * this.stepMs, () => {
+      this.#noteBusy();
+      const latest = this.#notedAt - STALLS_OF_HANDOVER * this.stepMs;
+      for (const [cell, { since, stalls }] of [...this.#busy]) if (stalls > 0 && since <= latest) this.abandon(cell);
     });
   }
 

@@ -154,6 +154,18 @@ describe("a node that leaves", () => {
     expect(await world.outcome(slow)).toBe("NODE_DOWN");
   });
 
+  it("ends in time although hanging hooks reach hookTimeoutMs one after the other", async () => {
+    await using world = new MisbehavingWorld({ hookTimeoutMs: 20_000 });
+    const [staying, leaving] = [await world.add(), await world.add()];
+    world.usual = { activateMs: NEVER };
+    for (let key = 0; key < 10; key++) {
+      void staying.tallies.get(String(key)).add().catch(codeOf);
+      await world.clock.advance(1_500);
+    }
+    await world.clock.settle(leaving.system.shutdown(), 12_000);
+    expect(await leaving.system.terminated).toEqual({ reason: "left" });
+  });
+
   it("needs seconds for thousands of entities whose onPassivate takes 400 ms", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
