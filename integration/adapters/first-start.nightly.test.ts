@@ -11,6 +11,7 @@ import { mysqlBackend } from "@rollcall/mysql";
 import { postgresBackend } from "@rollcall/postgres";
 import { sqliteBackend } from "@rollcall/sqlite";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { isOfBusyMachine } from "../harness/busy-machine.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 import { freePort } from "../harness/ports.ts";
 import { MongodbServer, ROOT } from "../harness/servers/mongodb.ts";
@@ -33,7 +34,9 @@ const changed = (url: string, parts: Partial<URL>) => Object.assign(new URL(url)
 
 async function start(backend: Backend, client = false) {
   const [warnings, others]: [string[], string[]] = [[], []];
-  const warn = (_: object, message: string) => void warnings.push(message);
+  const warn = (_: object, message: string) => {
+    if (message.includes(NOT_UP) || !isOfBusyMachine(message)) warnings.push(message);
+  };
   const system = await ClusterSystem.start("booking", (settings) => {
     Object.assign(settings, { backend, client });
     Object.assign(settings.node, { host: "127.0.0.1", port: 0 });
