@@ -1,6 +1,6 @@
 import { describe } from "vitest";
 import { credentials } from "./faults/credentials.ts";
-import { load } from "./faults/load.ts";
+import { largeListing, load } from "./faults/load.ts";
 import { networks } from "./faults/networks.ts";
 import { outages } from "./faults/outages.ts";
 import { processes } from "./faults/processes.ts";
@@ -14,7 +14,7 @@ const LIMIT_MS = 300_000;
  * The tests of every adapter for failures of its registry, the network or its own process, with a real server. No
  * error may remove an instance. Listings have to be right within a limit after the recovery. There may be no hangs,
  * busy loops or leaked secrets, and processes have to end when asked and not before. Each test has its own server, so
- * that all run concurrently.
+ * that they can run concurrently.
  */
 export function faultMatrix(registry: Registry): void {
   describe(`${registry.name}, when something fails`, { concurrent: true, timeout: LIMIT_MS }, () => {
@@ -25,5 +25,6 @@ export function faultMatrix(registry: Registry): void {
     networks(registry);
     processes(registry);
     credentials(registry);
+    largeListing(registry);
   });
 }

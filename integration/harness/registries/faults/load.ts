@@ -34,8 +34,13 @@ export function load(registry: Registry): void {
     expect(present.size).toBeGreaterThan(0);
     expect((await client.heap()) - before).toBeLessThan(FLAT_BYTES);
   });
+}
 
-  it("lists 1,000 instances, and detects the addition and removal of one", async ({ onTestFinished }) => {
+/** Runs alone: the other tests share its event loop, and would use up the time limit of a lookup with many pages. */
+export function largeListing(registry: Registry): void {
+  it("lists 1,000 instances, and detects the addition and removal of one", { concurrent: false }, async ({
+    onTestFinished,
+  }) => {
     const fixture = await RegistryFixture.begin(registry, onTestFinished);
     const allNumbers = numbersTo(1_000);
     await fixture.put(allNumbers);
