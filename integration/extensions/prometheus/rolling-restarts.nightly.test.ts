@@ -38,6 +38,9 @@ describe.skipIf(prometheus === undefined)("a Prometheus server that scrapes a cl
     };
 
     await scraped();
+    // Calls on their way to a plain actor fail when its node leaves. The rules judge their share of all recent calls.
+    const warm = 'sum(increase(rollcall_call_outcomes_total{method="place"}[5m])) > 2000';
+    await expect.poll(() => server.query(warm), { timeout: 90_000 }).toHaveLength(1);
     for (let restart = 0; restart < 3 * ROUNDS; restart++) {
       await cluster.restart(restart % 3);
       await scraped();
