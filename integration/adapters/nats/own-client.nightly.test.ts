@@ -29,7 +29,9 @@ if (cli && newNats.program) {
           "rollcall.orders.test",
           "text",
         ]),
-      clientSurvives: ["is down", "does not know the credential", "has an untrusted certificate"],
+      // `nats publish` fails if it happens to ask a server first that does not know the credential. It checks
+      // `LastError`, which `connect` in nats.go 1.43 does not clear when the next server accepts.
+      clientSurvives: ["is down", "has an untrusted certificate"],
     },
   );
 } else it.skip("NATS beside its own client, when a server refuses");
