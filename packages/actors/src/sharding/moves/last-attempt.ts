@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 
-/** In steps of `settings.leave.stepTimeoutMs`. With the defaults, the last attempt ends before waiting calls time out. */
+/** In steps of `settings.leave.stepTimeoutMs`. The attempt lasts longer if no actor of the shard was given up. */
 const STEPS = { beginsAfter: 3.5, lasts: 2 };
 /** With a deadline, in parts of the time that is left. */
 const SHARES = { beginsAfter: 0.75, endsAfter: 0.95 };
