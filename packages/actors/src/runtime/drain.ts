@@ -58,6 +58,8 @@ export interface DrainContext {
 export class Drain {
   /** `settings.leave.stepTimeoutMs` */
   readonly stepMs: number;
+  /** Whether a step has made no progress for its time limit. */
+  hasStalled = false;
   readonly #context: DrainContext;
   #onStall: (() => void) | undefined;
   /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
@@ -66,6 +68,8 @@ export class Drain {
   #nextNoteAt = Number.NEGATIVE_INFINITY;
   /** When the time limit of the step last began. */
   #waitsSince = 0;
+  /** When a call or a hook that was overdue has last ended by itself. */
+  #lateEndAt = Number.NEGATIVE_INFINITY;
 
   constructor(context: DrainContext, stepMs = DEFAULT_STEP_MS) {
     this.stepMs = stepMs;
@@ -81,6 +85,7 @@ export class Drain {
 
   /** @returns whether the node should wait once more */
   stalled(): boolean {
+    this.hasStalled = true;
     const act = this.#onStall;
     act?.();
     return act !== undefined;
@@ -119,9 +124,14 @@ export class Drain {
   #abandonOverdue(): Timer {
     return this.#context.node.clock.schedule(STEPS_OF_OVERDUE * this.stepMs, () => {
       this.#noteBusy();
-      const latest = this.#notedAt - STALLS_OF_HANDOVER * this.stepMs;
-      for (const [cell, { since, stalls }] of [...this.#busy]) if (stalls > 0 && since <= latest) this.abandon(cell);
+      // Work that queues, such as for a pool of connections, is overdue but does not hang.
+      if (this.#notedAt - this.#lateEndAt <= this.stepMs) return;
+      for (const [cell, seen] of [...this.#busy]) if (this.#isOverdue(seen)) this.abandon(cell);
     });
+  }
+
+  #isOverdue({ since, stalls }: SeenWork): boolean {
+    return stalls > 0 && this.#notedAt - since >= STALLS_OF_HANDOVER * this.stepMs;
   }
 
   /** Gives up the calls and hooks that hang early enough for the other states of their shards to move. */
@@ -182,6 +192,11 @@ export class Drain {
       const calls = cell.concurrentCalls;
       const isSame = seen !== undefined && (seen.work === work || seen.calls.some((call) => call === calls[0]));
       this.#busy.set(cell, isSame ? seen : { work, calls, since: this.#notedAt, stalls: 0 });
+    }
+    for (const [cell, seen] of before) {
+      // An actor that was given up is not listed any more, but still works.
+      const hasEnded = this.#busy.has(cell) ? this.#busy.get(cell) !== seen : !cell.isWorking;
+      if (hasEnded && this.#isOverdue(seen)) this.#lateEndAt = this.#notedAt;
     }
     this.#nextNoteAt = node.clock.now() + Math.max(NOTE_EVERY_MS, actors.size * PAUSE_FOR_ACTOR_MS);
   }

@@ -262,6 +262,7 @@ export class ClusterSystem implements AsyncDisposable {
    *
    * - A call or a hook of a singleton or an entity gets 6 s. Then its state is lost, and the call fails with
    *   `NODE_DOWN`. One that begins during the leave, such as `onPassivate` after a slow call, gets at least 4 s.
+   *   `onPassivate`, `onStop` and the end of a worker's `run` count as one hook.
    * - The other keys of a slow entity's shard handle calls for about 7 s. Then the calls of other nodes wait for the
    *   next owner. If an entity of that shard was given up, the others get 4 s from then on to stop.
    * - If all members are busy or unreachable, states wait for 8 s. Then they are lost.

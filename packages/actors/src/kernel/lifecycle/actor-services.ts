@@ -74,7 +74,9 @@ export abstract class ActorServices {
   /** @internal */
   readonly handover = new HandoverTally();
   /** @internal Set when the node leaves. */
-  abstract readonly drain: { readonly stepMs: number; abandon(cell: ActorCell): void } | undefined;
+  abstract readonly drain:
+    | { readonly stepMs: number; readonly hasStalled: boolean; abandon(cell: ActorCell): void }
+    | undefined;
   /** @internal */
   readonly waitingBytes: WaitingBytes;
   /** @internal */

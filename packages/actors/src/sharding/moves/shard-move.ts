@@ -212,6 +212,7 @@ export class ShardMove {
   check(): void {
     if (!this.isPending) return;
     const { host } = this.#shard;
+    if (this.isLast && this.#isLastInVain()) this.#last = undefined;
     this.#serveReentrant();
     this.#endLastAttempt();
     const inCalls = [...(this.#awaited ?? [])].filter(
@@ -260,6 +261,13 @@ export class ShardMove {
     if (!this.#reentrant.isDue(this.#slowForMs())) return;
     this.postpone();
     for (const each of slow) this.#reentrant?.serve(each);
+  }
+
+  /** The first slow actors still work, and are spared while a job or other shards make progress. */
+  #isLastInVain(): boolean {
+    const { drain, handover } = this.#shard.host.services;
+    const waitsForFirst = this.#keptFor === "actors" && this.#failures <= 1 && (this.#awaited?.size ?? 0) > 0;
+    return waitsForFirst && handover.deadline === Infinity && !drain?.hasStalled;
   }
 
   #endLastAttempt(): void {

@@ -1,5 +1,6 @@
 import type { ClusterSettings } from "@rollcall/cluster";
 import { withOptions } from "@rollcall/cluster/actors";
+import { schedule } from "@rollcall/schedule";
 import { describe, expect, it } from "vitest";
 import { leaveWithin } from "../../../../cluster/test/sides/leave-within.js";
 import { codeOf, countingFrom, MisbehavingWorld, NEVER, neighbours, readAll } from "../../support/misbehaving-world.js";
@@ -164,6 +165,32 @@ describe("a node that leaves", () => {
     }
     await world.clock.settle(leaving.system.shutdown(), 12_000);
     expect(await leaving.system.terminated).toEqual({ reason: "left" });
+  });
+
+  it("keeps all states while their onPassivate hooks queue for a database that responds late", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    const all = Array.from({ length: 200 }, (_, key) => staying.tallies.get(String(key)));
+    await world.outcome(Promise.all(all.map((tally) => tally.add())));
+    for (const key of all.keys()) world.habits.set(String(key), { passivateMs: 3_000 + 100 * key });
+    await world.clock.settle(leaving.system.shutdown());
+    world.habits.clear();
+    expect(await leaving.system.terminated).toEqual({ reason: "left" });
+    expect(new Set(await world.clock.settle(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
+  });
+
+  it("handles the calls of a hanging key's neighbours while it waits for a job", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    schedule(leaving.system, "report", "* * * * * *", () => world.take(30_000), { stopWithinMs: 40_000 });
+    const hanging = withOptions(staying.tallies.get(MISBEHAVING), PATIENT).add(NEVER).catch(codeOf);
+    const caller = world.keepCalling(staying.tallies.get(POLITE));
+    await world.clock.advance(3_000);
+    await world.clock.settle(leaving.system.shutdown());
+    const outcomes = await caller.stop();
+    expect(outcomes.length).toBeGreaterThan(300);
+    expect(outcomes).toEqual(countingFrom(1, outcomes));
+    expect(await hanging).toBe("NODE_DOWN");
   });
 
   it("needs seconds for thousands of entities whose onPassivate takes 400 ms", async () => {
