@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 
-/** In steps of `settings.leave.stepTimeoutMs`. The attempt lasts longer if no actor of the shard was given up. */
+/** In steps of `settings.leave.stepTimeoutMs`. The attempt lasts longer while actors stop, or if none was given up. */
 const STEPS = { beginsAfter: 3.5, lasts: 2 };
 /** With a deadline, in parts of the time that is left. */
 const SHARES = { beginsAfter: 0.75, endsAfter: 0.95 };
@@ -14,7 +14,8 @@ const SHARES = { beginsAfter: 0.75, endsAfter: 0.95 };
 export class LastAttempt {
   readonly #clock: Clock;
   readonly #beginsAt: number;
-  readonly #endsAt: number;
+  readonly #extensionMs: number | undefined;
+  #endsAt: number;
   /** Without a deadline, actors that are only slow get their usual time. See `Drain`. */
   #mustEnd: boolean;
 
@@ -28,6 +29,7 @@ export class LastAttempt {
     } else {
       this.#beginsAt = now + STEPS.beginsAfter * stepMs;
       this.#endsAt = this.#beginsAt + STEPS.lasts * stepMs;
+      this.#extensionMs = stepMs;
     }
   }
 
@@ -44,6 +46,11 @@ export class LastAttempt {
   get changesInMs(): number {
     const now = this.#clock.now();
     return ([this.#beginsAt, this.#endsAt].find((at) => at > now) ?? Infinity) - now;
+  }
+
+  /** An actor of the shard has stopped by itself. The others may be next in a queue, such as for a connection. */
+  sawStop(): void {
+    if (this.#extensionMs !== undefined) this.#endsAt = Math.max(this.#endsAt, this.#clock.now() + this.#extensionMs);
   }
 
   /** An actor of the shard was given up. */

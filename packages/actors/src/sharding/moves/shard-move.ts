@@ -189,6 +189,7 @@ export class ShardMove {
     if (!this.isPending) return;
     const wasAwaited = this.#awaited?.delete(activation) === true;
     if (activation.cell.isWorking) this.#last?.sawHang();
+    else if (wasAwaited) this.#last?.sawStop();
     if (wasAwaited) this.#shard.host.services.progressed();
     if (this.#keptFor === undefined) this.#finish();
     else if (wasAwaited) {

@@ -179,6 +179,23 @@ describe("a node that leaves", () => {
     expect(new Set(await world.clock.settle(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
   });
 
+  it("keeps the states of a hanging key's neighbours while their queued calls end one by one", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    void staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
+    await world.clock.advance(50);
+    const left = leaving.system.shutdown();
+    await world.clock.advance(5_500);
+    const calls = neighbours(30, "slow").map((key, position) =>
+      withOptions(staying.tallies.get(key), PATIENT)
+        .add(700 * (position + 1))
+        .catch(codeOf),
+    );
+    await world.clock.settle(left);
+    expect(new Set(await world.clock.settle(Promise.all(calls)))).toEqual(new Set([1]));
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
+  });
+
   it("handles the calls of a hanging key's neighbours while it waits for a job", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
