@@ -89,9 +89,20 @@ describe.skipIf(!porcupine)("the checker", () => {
     ]);
   });
 
+  it("decides on many unconfirmed appends whose order only the last read shows", async () => {
+    const values = Array.from({ length: 30 }, (_, number) => `${number}`);
+    const unknown = values.map((value): Step => [append(value)]);
+    const reads = [lists(...values.toReversed()), lists(...values, "never appended")];
+    const verdicts = await check(
+      porcupine,
+      reads.map((read) => inSequence("list", [...unknown, read])),
+    );
+    expect(verdicts.map(({ result }) => result)).toEqual(["linearizable", "refused"]);
+  });
+
   it("reports a timeout if the search is too large", async () => {
-    const unknown = Array.from({ length: 30 }, (_, number): Step => [append(`${number}`)]);
-    const history = inSequence("list", [...unknown, lists("never appended")]);
+    const unknown = Array.from({ length: 30 }, (_, number): Step => [write(`${number}`)]);
+    const history = inSequence("register", [...unknown, holds("never written")]);
     expect(await check(porcupine, [history], 50)).toEqual([{ key: "k", result: "timeout" }]);
   });
 

@@ -92,6 +92,9 @@ func check(h history, timeout time.Duration) (verdict, error) {
 			operations[index].Return = each.Response.At
 		}
 	}
+	if h.Model == "list" {
+		model.Model = guidedByReads(model.Model, h.Operations)
+	}
 	result, info := porcupine.CheckOperationsVerbose(model.Model, operations, timeout)
 	found := verdict{Key: h.Key, Result: results[result]}
 	if result == porcupine.Illegal {

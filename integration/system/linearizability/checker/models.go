@@ -65,6 +65,26 @@ func list(state entries, call operation, got response) (bool, entries) {
 	return got.Number == state.count, next
 }
 
+// Refuses an unconfirmed append at an index where a read saw another entry. Lists only grow, so that read would refuse
+// it too, but only after the search has tried all orders of such appends.
+func guidedByReads(plain porcupine.Model, operations []operation) porcupine.Model {
+	var longest []string
+	for _, each := range operations {
+		if each.Method == "read" && each.Response != nil && len(each.Response.Values) > len(longest) {
+			longest = each.Response.Values
+		}
+	}
+	guided := plain
+	guided.Step = func(state, input, output any) (bool, any) {
+		call, index := input.(operation), state.(entries).count
+		if call.Method == "append" && call.Response == nil && index < len(longest) && longest[index] != call.Value {
+			return false, state
+		}
+		return plain.Step(state, input, output)
+	}
+	return guided
+}
+
 // Each method responds with the balance after it, except a withdrawal that is refused for insufficient funds.
 func account(balance int, call operation, got response) (bool, int) {
 	switch {
