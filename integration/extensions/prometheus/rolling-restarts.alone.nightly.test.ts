@@ -16,6 +16,7 @@ async function bothRules(): Promise<string> {
   return (await readFile(RULES, "utf8")) + hasty.replaceAll("alert: ", "alert: Hasty");
 }
 
+// Runs alone: on a busy machine the clerks fall behind their 60 calls a second, and the alerts are right.
 describe.skipIf(prometheus === undefined)("a Prometheus server that scrapes a cluster under load", () => {
   it("has no alert, not even a pending one, through ten rolling restarts and errors of the domain", {
     timeout: ROUNDS * 45_000,
