@@ -60,6 +60,8 @@ export class Drain {
   readonly stepMs: number;
   /** Whether a step has made no progress for its time limit. */
   hasStalled = false;
+  /** The time of the latest {@link sawStop}. */
+  lastStopAt = Number.NEGATIVE_INFINITY;
   readonly #context: DrainContext;
   #onStall: (() => void) | undefined;
   /** The calls and hooks of singletons and entities that were seen in progress: since when, and in how many stalls. */
@@ -82,6 +84,11 @@ export class Drain {
     if (this.#waitsSince >= this.#nextNoteAt) this.#noteBusy();
     this.#context.onProgress();
   };
+
+  /** An actor that a move waited for has stopped by itself. */
+  sawStop(): void {
+    this.lastStopAt = this.#context.node.clock.now();
+  }
 
   /** @returns whether the node should wait once more */
   stalled(): boolean {

@@ -154,9 +154,10 @@ export function codeOf(error: unknown): string {
 }
 
 /** Keys that share a shard. */
-export function neighbours(count: number, prefix = "k"): string[] {
+export function neighbours(count: number, prefix = "k", shard = 0): string[] {
   const keys: string[] = [];
-  for (let at = 0; keys.length < count; at++) if (shardOf(nameOf("tally", prefix + at)) === 0) keys.push(prefix + at);
+  for (let at = 0; keys.length < count; at++)
+    if (shardOf(nameOf("tally", prefix + at)) === shard) keys.push(prefix + at);
   return keys;
 }
 

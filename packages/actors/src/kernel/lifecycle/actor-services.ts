@@ -75,7 +75,13 @@ export abstract class ActorServices {
   readonly handover = new HandoverTally();
   /** @internal Set when the node leaves. */
   abstract readonly drain:
-    | { readonly stepMs: number; readonly hasStalled: boolean; abandon(cell: ActorCell): void }
+    | {
+        readonly stepMs: number;
+        readonly hasStalled: boolean;
+        readonly lastStopAt: number;
+        sawStop(): void;
+        abandon(cell: ActorCell): void;
+      }
     | undefined;
   /** @internal */
   readonly waitingBytes: WaitingBytes;

@@ -14,22 +14,22 @@ const SHARES = { beginsAfter: 0.75, endsAfter: 0.95 };
 export class LastAttempt {
   readonly #clock: Clock;
   readonly #beginsAt: number;
-  readonly #extensionMs: number | undefined;
-  #endsAt: number;
+  readonly #endsAt: () => number;
   /** Without a deadline, actors that are only slow get their usual time. See `Drain`. */
   #mustEnd: boolean;
 
-  constructor(clock: Clock, stepMs: number, deadline: number) {
+  constructor(clock: Clock, drain: { readonly stepMs: number; readonly lastStopAt: number }, deadline: number) {
     const now = clock.now();
     this.#clock = clock;
     this.#mustEnd = deadline !== Infinity;
     if (this.#mustEnd) {
       this.#beginsAt = now + SHARES.beginsAfter * (deadline - now);
-      this.#endsAt = now + SHARES.endsAfter * (deadline - now);
+      this.#endsAt = () => now + SHARES.endsAfter * (deadline - now);
     } else {
+      const { stepMs } = drain;
       this.#beginsAt = now + STEPS.beginsAfter * stepMs;
-      this.#endsAt = this.#beginsAt + STEPS.lasts * stepMs;
-      this.#extensionMs = stepMs;
+      // While actors of any shard stop, the others may be next in a queue, such as for a connection.
+      this.#endsAt = () => Math.max(this.#beginsAt + STEPS.lasts * stepMs, drain.lastStopAt + stepMs);
     }
   }
 
@@ -39,18 +39,13 @@ export class LastAttempt {
 
   /** Whether the actors that still work have to be given up, so that the states of the others can move. */
   get isOver(): boolean {
-    return this.#mustEnd && this.#clock.now() >= this.#endsAt;
+    return this.#mustEnd && this.#clock.now() >= this.#endsAt();
   }
 
   /** The time until it begins or ends. */
   get changesInMs(): number {
     const now = this.#clock.now();
-    return ([this.#beginsAt, this.#endsAt].find((at) => at > now) ?? Infinity) - now;
-  }
-
-  /** An actor of the shard has stopped by itself. The others may be next in a queue, such as for a connection. */
-  sawStop(): void {
-    if (this.#extensionMs !== undefined) this.#endsAt = Math.max(this.#endsAt, this.#clock.now() + this.#extensionMs);
+    return ([this.#beginsAt, this.#endsAt()].find((at) => at > now) ?? Infinity) - now;
   }
 
   /** An actor of the shard was given up. */

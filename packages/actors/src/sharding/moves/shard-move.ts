@@ -187,15 +187,16 @@ export class ShardMove {
   /** An actor has stopped. */
   stopped(activation: Activation): void {
     if (!this.isPending) return;
-    const wasAwaited = this.#awaited?.delete(activation) === true;
+    const { isLeaving, services } = this.#shard.host;
+    // In the end, the last attempt also waits for the actors that calls of this node have started during it.
+    const wasAwaited = this.#awaited?.delete(activation) === true || (this.isLast && this.#awaited?.size === 0);
     if (activation.cell.isWorking) this.#last?.sawHang();
-    else if (wasAwaited) this.#last?.sawStop();
-    if (wasAwaited) this.#shard.host.services.progressed();
+    else if (wasAwaited) services.drain?.sawStop();
+    if (wasAwaited) services.progressed();
+    const wasSlow = this.#keptFor !== undefined || (this.isLast && this.#slowForMs() >= PATIENCE_MS);
+    if (wasAwaited && wasSlow && isLeaving) this.#parked = (this.#parked ?? new Set<string>()).add(activation.name);
     if (this.#keptFor === undefined) this.#finish();
-    else if (wasAwaited) {
-      if (this.#shard.host.isLeaving) this.#parked = (this.#parked ?? new Set<string>()).add(activation.name);
-      if (this.#awaited?.size === 0) this.check();
-    }
+    else if (wasAwaited && this.#awaited?.size === 0) this.check();
   }
 
   /** Ends the attempt, because an actor cannot stop now. */
@@ -362,7 +363,7 @@ export class ShardMove {
     const { clock, turns } = host.services.node;
     const { drain, handover } = host.services;
     if (drain !== undefined && this.#keptFor !== undefined && host.type.single === undefined)
-      this.#last ??= new LastAttempt(clock, drain.stepMs, handover.deadline);
+      this.#last ??= new LastAttempt(clock, drain, handover.deadline);
     this.#timer = clock.schedule(Math.min(PATIENCE_MS, this.#last?.changesInMs ?? Infinity), async () => {
       // An actor that only waits in the queue for its stop is not slow, so the check waits in the same queue.
       await turns.step();

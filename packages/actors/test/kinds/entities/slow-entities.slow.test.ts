@@ -179,21 +179,34 @@ describe("a node that leaves", () => {
     expect(new Set(await world.clock.settle(Promise.all(all.map((tally) => tally.add()))))).toEqual(new Set([2]));
   });
 
-  it("keeps the states of a hanging key's neighbours while their queued calls end one by one", async () => {
+  it.each([
+    { queue: "of one shard", shards: [0], own: [] },
+    { queue: "that two shards share", shards: [0, 1], own: [] },
+    { queue: "in which it calls them again", shards: [0], own: neighbours(12, "slow") },
+    { queue: "in which it calls further keys", shards: [0], own: neighbours(12, "further") },
+  ])("keeps the states of a hanging key's neighbours in a queue $queue", async ({ shards, own }) => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
-    void staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
+    const keys = (count: number, prefix: string) => shards.flatMap((shard) => neighbours(count, prefix, shard));
+    let freeAt = 0;
+    const enqueue = ({ tallies }: typeof staying, key: string) => {
+      freeAt = Math.max(freeAt, world.clock.now()) + 700;
+      return withOptions(tallies.get(key), PATIENT)
+        .add(freeAt - world.clock.now())
+        .catch(codeOf);
+    };
+    for (const key of keys(1, "hanging")) void staying.tallies.get(key).add(NEVER).catch(codeOf);
     await world.clock.advance(50);
     const left = leaving.system.shutdown();
     await world.clock.advance(5_500);
-    const calls = neighbours(30, "slow").map((key, position) =>
-      withOptions(staying.tallies.get(key), PATIENT)
-        .add(700 * (position + 1))
-        .catch(codeOf),
-    );
+    const calls = keys(30, "slow").map((key) => enqueue(staying, key));
+    await world.clock.advance(10_000);
+    for (const key of own) void enqueue(leaving, key);
     await world.clock.settle(left);
     expect(new Set(await world.clock.settle(Promise.all(calls)))).toEqual(new Set([1]));
-    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: shards.length });
+    // The next owner runs the calls that have waited for it.
+    await world.clock.advance(30_000);
   });
 
   it("handles the calls of a hanging key's neighbours while it waits for a job", async () => {
