@@ -23,6 +23,8 @@ const MONEY = wireType({
 export interface Habit {
   activateMs?: number;
   passivateMs?: number;
+  /** The entity that `onPassivate` calls after that time. */
+  reportsTo?: { add(): Promise<number> };
   /** Number of times that `onPassivate` throws. */
   failures?: number;
   stopsAtStart?: boolean;
@@ -52,6 +54,7 @@ export class Tally extends DistributedActor.with("add", "host", "ticks") {
   async onPassivate(): Promise<object> {
     const habit = this.#world.habitOf(this.#key);
     await this.#world.take(habit.passivateMs ?? 0);
+    if (habit.reportsTo) await habit.reportsTo.add();
     if ((habit.failures ?? 0) === 0) return { count: this.#count, carries: habit.carries };
     habit.failures = (habit.failures ?? 0) - 1;
     throw new Error("the database is away");

@@ -56,6 +56,8 @@ export class ShardMove {
   #awaited: Set<Activation> | undefined;
   /** Slow actors that have stopped while the node leaves. If they started again, no attempt might succeed. */
   #parked: Set<string> | undefined;
+  /** The slow actors of the previous attempt, if the last one could not wait for them. */
+  #leftOver: Set<Activation> | undefined;
   #reentrant: ReentrantCalls | undefined;
   #last: LastAttempt | undefined;
   #timer: Timer | undefined;
@@ -172,6 +174,7 @@ export class ShardMove {
       this.#release();
       this.#attemptAt = host.services.node.clock.now();
       this.#since ??= this.#attemptAt;
+      this.#leftOver = this.#awaited?.size ? this.#awaited : undefined;
       this.#awaited = undefined;
       if (this.#hasToWait()) {
         this.#stay("actors");
@@ -193,8 +196,8 @@ export class ShardMove {
     if (activation.cell.isWorking) this.#last?.sawHang();
     else if (wasAwaited) services.drain?.sawStop();
     if (wasAwaited) services.progressed();
-    const wasSlow = this.#keptFor !== undefined || (this.isLast && this.#slowForMs() >= PATIENCE_MS);
-    if (wasAwaited && wasSlow && isLeaving) this.#parked = (this.#parked ?? new Set<string>()).add(activation.name);
+    if (wasAwaited && isLeaving && this.#wasSlow(activation))
+      this.#parked = (this.#parked ?? new Set<string>()).add(activation.name);
     if (this.#keptFor === undefined) this.#finish();
     else if (wasAwaited && this.#awaited?.size === 0) this.check();
   }
@@ -244,7 +247,14 @@ export class ShardMove {
     this.#holdsTasksUntil = undefined;
     if (this.#since === undefined && this.#keptFor === undefined) return;
     this.#timer?.cancel();
-    this.#timer = this.#since = this.#awaited = this.#parked = this.#reentrant = this.#last = undefined;
+    this.#timer =
+      this.#since =
+      this.#awaited =
+      this.#leftOver =
+      this.#parked =
+      this.#reentrant =
+      this.#last =
+        undefined;
     this.#failures = this.#notBefore = 0;
     this.#release();
   }
@@ -279,6 +289,12 @@ export class ShardMove {
     // A call of this node can start an actor during the attempt. That actor gets its usual time, if there is any.
     const overdue = handover.deadline === Infinity ? (this.#awaited ?? []) : residents.values();
     for (const { cell } of [...overdue]) if (cell.isWorking) drain?.abandon(cell);
+  }
+
+  /** Actors that are left over may still have to call the others, so those must be able to start again. */
+  #wasSlow(activation: Activation): boolean {
+    if (this.#keptFor !== undefined) return true;
+    return this.isLast && (this.#leftOver?.has(activation) ?? this.#slowForMs() >= PATIENCE_MS);
   }
 
   #slowForMs(): number {

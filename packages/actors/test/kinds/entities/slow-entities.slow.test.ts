@@ -209,6 +209,23 @@ describe("a node that leaves", () => {
     await world.clock.advance(30_000);
   });
 
+  it("lets onPassivate call a neighbour that was slow in the last attempt", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    world.habits.set(THIRD, { reportsTo: leaving.tallies.get(POLITE) });
+    void staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
+    await world.clock.advance(50);
+    const left = leaving.system.shutdown();
+    await world.clock.advance(5_500);
+    void staying.tallies.get(THIRD).add(4_000).catch(codeOf);
+    await world.clock.advance(1_400);
+    void staying.tallies.get(POLITE).add(1_200).catch(codeOf);
+    await world.clock.settle(left);
+    world.habits.clear();
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
+    expect(await world.outcome(staying.tallies.get(POLITE).add())).toBe(3);
+  });
+
   it("handles the calls of a hanging key's neighbours while it waits for a job", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
