@@ -85,7 +85,7 @@ export class Drain {
     this.#context.onProgress();
   };
 
-  /** An actor that a move waited for has stopped by itself. */
+  /** A slow actor that a move waited for has stopped by itself. */
   sawStop(): void {
     this.lastStopAt = this.#context.node.clock.now();
   }

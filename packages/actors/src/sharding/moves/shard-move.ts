@@ -90,7 +90,7 @@ export class ShardMove {
 
   /** @internal Whether the node leaves, and has no time for further attempts. */
   get isLast(): boolean {
-    return this.#last?.isDue === true;
+    return this.#last?.isDue(this.#waitsForSlow()) === true;
   }
 
   /** Whether an actor that ran when the attempt began has not stopped yet. */
@@ -174,6 +174,7 @@ export class ShardMove {
       this.#release();
       this.#attemptAt = host.services.node.clock.now();
       this.#since ??= this.#attemptAt;
+      this.#last?.sawAttempt();
       this.#leftOver = this.#awaited?.size ? this.#awaited : undefined;
       this.#awaited = undefined;
       if (this.#hasToWait()) {
@@ -194,7 +195,7 @@ export class ShardMove {
     // In the end, the last attempt also waits for the actors that calls of this node have started during it.
     const wasAwaited = this.#awaited?.delete(activation) === true || (this.isLast && this.#awaited?.size === 0);
     if (activation.cell.isWorking) this.#last?.sawHang();
-    else if (wasAwaited) services.drain?.sawStop();
+    else if (wasAwaited && this.#slowForMs() >= PATIENCE_MS) services.drain?.sawStop();
     if (wasAwaited) services.progressed();
     if (wasAwaited && isLeaving && this.#wasSlow(activation))
       this.#parked = (this.#parked ?? new Set<string>()).add(activation.name);
@@ -278,8 +279,7 @@ export class ShardMove {
   /** The first slow actors still work, and are spared while a job or other shards make progress. */
   #isLastInVain(): boolean {
     const { drain, handover } = this.#shard.host.services;
-    const waitsForFirst = this.#keptFor === "actors" && this.#failures <= 1 && (this.#awaited?.size ?? 0) > 0;
-    return waitsForFirst && handover.deadline === Infinity && !drain?.hasStalled;
+    return this.#waitsForSlow() && this.#failures <= 1 && handover.deadline === Infinity && !drain?.hasStalled;
   }
 
   #endLastAttempt(): void {
@@ -295,6 +295,10 @@ export class ShardMove {
   #wasSlow(activation: Activation): boolean {
     if (this.#keptFor !== undefined) return true;
     return this.isLast && (this.#leftOver?.has(activation) ?? this.#slowForMs() >= PATIENCE_MS);
+  }
+
+  #waitsForSlow(): boolean {
+    return this.#keptFor === "actors" && (this.#awaited?.size ?? 0) > 0;
   }
 
   #slowForMs(): number {

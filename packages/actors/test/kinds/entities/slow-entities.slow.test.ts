@@ -188,6 +188,7 @@ describe("a node that leaves", () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
     const keys = (count: number, prefix: string) => shards.flatMap((shard) => neighbours(count, prefix, shard));
+    const caller = world.keepCalling(staying.tallies.get(POLITE));
     let freeAt = 0;
     const enqueue = ({ tallies }: typeof staying, key: string) => {
       freeAt = Math.max(freeAt, world.clock.now()) + 700;
@@ -205,6 +206,9 @@ describe("a node that leaves", () => {
     await world.clock.settle(left);
     expect(new Set(await world.clock.settle(Promise.all(calls)))).toEqual(new Set([1]));
     expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: shards.length });
+    // These are the calls of the 26 s in which the first shard's queue moves.
+    const outcomes = (await caller.stop()).slice(0, 260);
+    expect(outcomes).toEqual(countingFrom(1, outcomes));
     // The next owner runs the calls that have waited for it.
     await world.clock.advance(30_000);
   });
