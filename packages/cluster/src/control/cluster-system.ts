@@ -264,8 +264,8 @@ export class ClusterSystem implements AsyncDisposable {
    *   `NODE_DOWN`. One that begins during the leave, such as `onPassivate` after a slow call, gets at least 4 s.
    *   `onPassivate`, `onStop` and the end of a worker's `run` count as one hook.
    * - The other keys of a slow entity's shard handle calls for about 7 s. Then the calls of other nodes wait for the
-   *   next owner. If an entity of that shard was given up, the others get 4 s from then on to stop. Both times are
-   *   longer while slow entities of the node keep stopping, at least one in 2 s.
+   *   next owner. If an entity of that shard was given up, the others get 4 s from then on to stop. Neither time ends
+   *   within 2 s after a slow entity of the node has stopped.
    * - If all members are busy or unreachable, states wait for 8 s. Then they are lost.
    * - An `onLeave` hook gets 2 s.
    * - Other actors get 2 s for their mailboxes and `onStop`. Calls that have not begun then fail with `SHUT_DOWN`.

@@ -213,6 +213,58 @@ describe("a node that leaves", () => {
     await world.clock.advance(30_000);
   });
 
+  describe("in the last attempt", () => {
+    const queued = neighbours(20, "slow");
+
+    /** Leaves with a hanging key. Returns after 5.5 s, when 20 calls begin that end 700 ms apart. */
+    async function leaveWithQueue(world: MisbehavingWorld, firstMs: number) {
+      const [staying, leaving] = [await world.add(), await world.add()];
+      void staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
+      await world.clock.advance(50);
+      const ended = leaving.system.shutdown().then(() => leaving.system.terminated);
+      await world.clock.advance(5_500);
+      for (const [at, key] of queued.entries())
+        void staying.tallies
+          .get(key)
+          .add(firstMs + 700 * at)
+          .catch(codeOf);
+      return { staying, leaving, ended };
+    }
+
+    it("gives a call 4 s although a queue has delayed the attempt", async () => {
+      await using world = new MisbehavingWorld();
+      const { staying, ended } = await leaveWithQueue(world, 700);
+      await world.clock.advance(13_800);
+      expect(await world.outcome(staying.tallies.get(POLITE).add(4_000))).toBe(1);
+      expect(await world.clock.settle(ended)).toEqual({ reason: "left", lostStates: 1 });
+    });
+
+    it("does not restart a slow entity for its own call", async () => {
+      await using world = new MisbehavingWorld();
+      const { leaving, ended } = await leaveWithQueue(world, 2_500);
+      await world.clock.advance(5_000);
+      const starts = world.starts.length;
+      const call = withOptions(leaving.tallies.get(queued[0] as string), PATIENT)
+        .add()
+        .catch(codeOf);
+      await world.clock.advance(5_000);
+      expect(world.starts).toHaveLength(starts);
+      await world.clock.settle(Promise.all([ended, call]));
+    });
+
+    it("waits for the entities that its own calls have added to the queue", async () => {
+      await using world = new MisbehavingWorld();
+      const { leaving, ended } = await leaveWithQueue(world, 2_500);
+      await world.clock.advance(5_000);
+      for (const [at, key] of neighbours(12, "further").entries())
+        void leaving.tallies
+          .get(key)
+          .add(11_500 + 700 * at)
+          .catch(codeOf);
+      expect(await world.clock.settle(ended)).toEqual({ reason: "left", lostStates: 1 });
+    });
+  });
+
   it("lets onPassivate call a neighbour that was slow in the last attempt", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
