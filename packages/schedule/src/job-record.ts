@@ -51,10 +51,9 @@ export function merge(stored: JobRecord | undefined, standing: Standing, writer:
   const offered = standing.again.filter((time) => time > before || ended.some(({ at }) => at === time));
   const again = new Set([...(stored?.again ?? []), ...offered]);
   let after = Math.max(before, standing.after);
-  if (wanted !== undefined && !wanted.isTooLate && !has(wanted.at) && (again.has(wanted.at) || wanted.at > before)) {
+  if (wanted !== undefined && !wanted.isTooLate && !has(wanted.at) && (again.delete(wanted.at) || wanted.at > before)) {
     runs.push({ at: wanted.at, by: id, since: now });
-    // A repeated run may be one of `runNow()`, with late times before it.
-    if (!again.delete(wanted.at)) after = Math.max(after, wanted.at);
+    after = Math.max(after, wanted.at);
   }
   for (const at of running) if (!has(at)) runs.push({ at, by: id, since: now });
   const last = latest(plausible(stored?.last, now), standing.last);

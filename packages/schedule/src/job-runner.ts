@@ -318,8 +318,7 @@ export class JobRunner {
   async #announce(at: number): Promise<void> {
     const { announce, claims, clock, logger, name } = this.#context;
     const { after, unfinished = [], ...rest } = this.#progress;
-    const reached = this.#again.includes(at) ? after : Math.max(after, at);
-    const progress = { ...rest, after: reached, last: at, unfinished: [...new Set([...unfinished, at])] };
+    const progress = { ...rest, after: Math.max(after, at), last: at, unfinished: [...new Set([...unfinished, at])] };
     this.#isAnnouncing = true;
     this.#announced = at;
     this.#timer = clock.schedule(SLOW_ANNOUNCEMENT_MS, () => {

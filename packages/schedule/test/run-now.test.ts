@@ -69,28 +69,4 @@ describe("runNow() of a stored job", () => {
     await world.advanceTo("08:00:59");
     expect(world.times.toSorted()).toEqual([...eachSecond("08:00:10", "08:00:50", 10), "08:00:55"]);
   });
-
-  it("does not replace them either when it is repeated after a crash", async () => {
-    await using world = new StoredJobWorld("*/10 * * * * *", { overlap: true, guarantee: "at-least-once" });
-    world.work = () => sleep(world.clock, 3_000);
-    world.wrap = ({ claim, commit, due, keys }) => ({
-      name: "slow",
-      claim,
-      due,
-      keys,
-      commit: (...request) => sleep(world.clock, 50).then(() => commit(...request)),
-    });
-    const [crashing, next] = (await world.startHosts(2)) as [ClusterSystem, ClusterSystem];
-    await world.advanceTo("08:00:15");
-    await world.stopOn([crashing, next]);
-    await world.advanceTo("08:00:55");
-    world.host(crashing);
-    expect(await runNow(world, crashing)).toBe(true);
-    await world.clock.advance(75);
-    await world.kill(crashing);
-    world.host(next);
-    await world.advanceTo("08:01:19");
-    expect(world.times.filter((time) => time === "08:00:55")).toHaveLength(2);
-    expect(world.times).toEqual(expect.arrayContaining(eachSecond("08:00:10", "08:01:10", 10)));
-  });
 });

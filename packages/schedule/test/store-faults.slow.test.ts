@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import type { ClusterSystem } from "@rollcall/cluster";
-import { sleep } from "@rollcall/core";
+import { DiscoveryError, sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
@@ -170,4 +170,26 @@ it.for([
   for (const part of database) part.recover();
   await world.clock.advance(90_000);
   expect([begun.length, begun[0]?.signal.aborted]).toEqual([runs, true]);
+});
+
+it("an at-most-once time that a leaving node could not claim runs once, although its next node crashes", async () => {
+  await using world = new SimulatedCluster({ seed: 1, backend: true });
+  let [runs, leaving] = [0, undefined as ClusterSystem | undefined];
+  for (const system of [await world.start(), await world.start(), await world.start()]) {
+    const store = world.storeOf(system);
+    const commit: Store["commit"] = async (writes, request) => {
+      const isClaim = world.clock.now() >= 60_000 && writes.some(({ collection }) => collection.endsWith("/job"));
+      if (!isClaim || (leaving ?? system) !== system) return await store.commit(writes, request);
+      if (leaving === undefined) world.clock.schedule(1, () => system.shutdown());
+      leaving = system;
+      throw new DiscoveryError("UNAVAILABLE", "the connection is closed");
+    };
+    const bill = async () => {
+      if (++runs === 1) world.kill(system);
+      await sleep(world.clockOf(system), 1_000);
+    };
+    schedule(system, "billing", "1 0 * * *", bill, { store: { ...store, commit }, guarantee: "at-most-once" });
+  }
+  await world.clock.advance(120_000);
+  expect([leaving !== undefined, runs]).toEqual([true, 1]);
 });
