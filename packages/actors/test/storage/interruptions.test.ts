@@ -1,9 +1,10 @@
-import { withOptions } from "@rollcall/cluster/actors";
-import { DiscoveryError } from "@rollcall/core";
+import { startTask, type TaskRun, withOptions } from "@rollcall/cluster/actors";
+import { DiscoveryError, sleep } from "@rollcall/core";
 import type { RecordWrite } from "@rollcall/core/store";
+import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/misbehaving-world.js";
-import { addMany, keysUpTo, type Script, type StoredNode, StoredWorld } from "../support/stored-world.js";
+import { addMany, Box, keysUpTo, type Script, type StoredNode, StoredWorld } from "../support/stored-world.js";
 
 type Fault = (apply: () => Promise<unknown>) => Promise<unknown>;
 
@@ -67,6 +68,26 @@ describe("an interruption of the store that is shorter than the timeout of calls
     world.error = Object.assign(new DiscoveryError("UNAVAILABLE", "the row is locked"), { locked });
     world.faults.push(loseRequest, loseRequest, loseRequest);
     expect(await world.outcome(box.add())).toBe(1);
+  });
+
+  it("repeats the write of a task to a locked record no longer than that of a call", async () => {
+    await using world = new FaultyWorld();
+    const locked = [{ collection: "simulated/box", key: "a" }];
+    world.error = Object.assign(new DiscoveryError("UNAVAILABLE", "the row is locked"), { locked });
+    const signals: AbortSignal[] = [];
+    class Import extends Box {
+      async onTask(_name: string, { signal }: TaskRun): Promise<void> {
+        if (signals.push(signal) > 1) return;
+        world.faults.push(...Array<Fault>(1_000).fill(loseRequest));
+        this.add();
+        await sleep(world.clock, 60_000, signal);
+      }
+    }
+    const system = await world.start();
+    const imports = entities(system).host("box", { actor: Import, store: world.wrap(world.storeOf(system)) }, world);
+    await world.run(imports.get("a"), (storage) => startTask(storage, "import"));
+    await world.clock.advance(6_000);
+    expect(signals[0]?.aborted).toBe(true);
   });
 
   it("fails no call while new credentials are on their way", async () => {

@@ -111,7 +111,12 @@ export class CommitQueue {
     const attemptMs = this.#context.clock.now() - begunAt;
     const waits = taken.map(async (each) => {
       const { failures = 1, since = begunAt } = each.locked ?? {};
-      const mayRepeat = await this.#wait(each.writer, since - attemptMs, failures + 1);
+      // Tasks wait no longer than calls here, because each attempt keeps a connection from all other keys.
+      const patience = {
+        ...this.#patienceOf(each.writer, since - attemptMs),
+        forMs: this.#callPatienceMs(each.writer),
+      };
+      const mayRepeat = await this.#context.outage.wait(patience, failures + 1);
       if (!mayRepeat) refuse(each, error);
       return mayRepeat ? [{ ...each, locked: { since, failures: failures + 1 } }] : [];
     });
@@ -148,8 +153,12 @@ export class CommitQueue {
     return clock.schedule(Math.max(0, leftMs), () => writer.notWritten(unknownOutcome(error), error));
   }
 
+  #callPatienceMs(writer: Writer): number {
+    return patienceOf(Math.max(writer.timeoutMs ?? 0, this.#context.callTimeoutMs));
+  }
+
   #patienceOf(writer: Writer, since: number): Patience {
-    const ofCalls = () => patienceOf(Math.max(writer.timeoutMs ?? 0, this.#context.callTimeoutMs));
+    const ofCalls = () => this.#callPatienceMs(writer);
     const atFirstMs = ofCalls();
     return {
       since,
