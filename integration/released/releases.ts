@@ -19,6 +19,9 @@ export const SIXTH_RELEASE = "a07337ba";
 /** Speaks protocol 1.11. The first release with tasks, and with format 4 of states. */
 export const SEVENTH_RELEASE = "b39907b2";
 
+/** Speaks protocol 1.12. The first release that stores the context of a task. */
+const EIGHTH_RELEASE = "58e2b180";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
@@ -31,6 +34,7 @@ export const RELEASES: readonly string[] = [
   FIFTH_RELEASE,
   SIXTH_RELEASE,
   SEVENTH_RELEASE,
+  EIGHTH_RELEASE,
 ];
 
 export const LAST_RELEASE = RELEASES.at(-1) as string;
