@@ -26,7 +26,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.durable,
     fault: "the error of a method does not wait for earlier writes",
-    file: `${STORAGE}/gate/output-gate.ts`,
+    file: `${STORAGE}/gate/turn.ts`,
     edits: [["this.gate.undo(this);", "this.gate.undo(this);\nreturn this.#end.fail(thrown);"]],
   },
   {
@@ -50,7 +50,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.atomic,
     fault: "the writes of a method that throws are committed",
-    file: `${STORAGE}/gate/output-gate.ts`,
+    file: `${STORAGE}/gate/turn.ts`,
     edits: [["this.gate.undo(this);", ""]],
   },
   {
@@ -87,14 +87,14 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: GUARANTEES.atomic,
     fault: "each write of a task or a timer commits the running method",
-    file: `${STORAGE}/gate/output-gate.ts`,
-    edits: [["touched === undefined && this.#hasRunningDraft()", "false"]],
+    file: `${STORAGE}/gate/one-draft.ts`,
+    edits: [["call === undefined && this.#isUntouched()", "false"]],
   },
   {
     invariant: GUARANTEES.undoneRead,
     fault: "a task or a timer goes on after it has read a write that was undone",
-    file: `${STORAGE}/gate/output-gate.ts`,
-    edits: [["this.dependants?.undone(this.name);", ""]],
+    file: `${STORAGE}/gate/one-draft.ts`,
+    edits: [["this.#taint(call, touched);", "return;"]],
   },
   {
     invariant: GUARANTEES.durable,

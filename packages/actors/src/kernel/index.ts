@@ -101,7 +101,6 @@ export { asRunOf, isInRunOf } from "./interception/current-run.js";
 export { Interception } from "./interception/interception.js";
 export { contextOfSend } from "./interception/interceptors.js";
 export {
-  enterScope,
   inScope,
   type KeyedCall,
   type Once,

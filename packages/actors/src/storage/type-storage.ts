@@ -221,9 +221,11 @@ export class TypeStorage implements StoredType {
   }
 
   drop({ cell, failure, name, shard }: StoredInstance): void {
-    this.#group.troubles.failed(name, "commit", failure);
-    // The last commit of the instance may have stored an alarm.
-    this.alarms.doubt();
+    if (failure !== undefined) {
+      this.#group.troubles.failed(name, "commit", failure);
+      // The last commit of the instance may have stored an alarm.
+      this.alarms.doubt();
+    }
     this.#group.slots[shard]?.residents.get(name)?.passivate();
     // Stop the cell, too: a cell that was draining must not handle the calls that wait.
     detached(() => void cell.stop());

@@ -76,8 +76,14 @@ export interface CellStorage {
   readonly isCommitting?: boolean;
   /** @internal Holds an output until those writes are confirmed. */
   afterCommit?(output: { release(): void; refuse(): void }): void;
-  /** Holds a value of a stream until the writes before it are durable. A query has not seen those of a running call. */
-  pass<Value>(value: Value, isQuery?: boolean): Value | Promise<Value>;
+  /** @internal Sends like a timer of the actor. Refuses once the actor has stopped. */
+  sendOutside?: OutputScope["send"];
+  /**
+   * Holds a value of a stream until the writes before it are durable.
+   *
+   * @param isOfEntries whether a query has made the value of confirmed entries, so that it passes an untouched draft
+   */
+  pass<Value>(value: Value, isOfEntries?: boolean): Value | Promise<Value>;
 }
 
 export type TerminationListener = (reason: TerminationReason) => void;

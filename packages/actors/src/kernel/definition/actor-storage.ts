@@ -34,7 +34,8 @@ interface StorageControl {
   /**
    * Commits the writes so far, and resolves when they are durable. Even if there are no writes, the store confirms that
    * no other instance has loaded the record. Await `flush()` before you cause an effect outside the cluster. The
-   * promise rejects with `NOT_CONFIRMED` if the commit fails.
+   * promise rejects with `NOT_CONFIRMED` if the commit fails. In a task, it leaves out the writes of a running method,
+   * unless other code has read them.
    *
    * Reading a stream commits nothing, unless the actor is reentrant. While a method has uncommitted writes, the values
    * of the actor's streams wait. If the method throws, a stream with a waiting value fails with `NOT_CONFIRMED`, and

@@ -35,10 +35,6 @@ export interface OutputScope {
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result>;
   /** @internal Calls `run` unless the storage shows that the call was handled. */
   once(once: Once, method: string, run: () => unknown): unknown;
-  /** @internal Set if the code has read a write that was undone. It stores and sends nothing more. */
-  undoneRead?: { readonly item: string; readonly failure: Error; readonly dropped: Set<string> } | undefined;
-  /** @internal Set while a task, a worker, a stream or a timer's callback runs in this scope. Rollcall gets its errors. */
-  onUndoneRead?: (() => void) | undefined;
 }
 
 // Registered, because two copies of this package may be installed.

@@ -4,9 +4,8 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import { cannotResume } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import type { CallerContext } from "../interception/call-context.js";
-import { type OutputScope, outputScope } from "../interception/output-scope.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
-import { QueryRun, runningQuery } from "./query-run.js";
+import { runningQuery } from "./query-run.js";
 import { StreamProgress } from "./stream-progress.js";
 
 /** Time that a generator has to end after its signal has aborted, in milliseconds. */
@@ -46,7 +45,7 @@ export class GeneratorRun implements OpenStream {
   /** Undefined if the actor has no storage. */
   readonly progress: StreamProgress | undefined;
   readonly #scope: CallerContext;
-  readonly #output: OutputScope | undefined;
+  readonly #isQuery: boolean;
   readonly #generator: AsyncGenerator;
   readonly #context: GeneratorRunContext;
   readonly #controller = new AbortController();
@@ -59,10 +58,9 @@ export class GeneratorRun implements OpenStream {
     const { actor, method, scope } = context;
     this.progress = actor.storage && new StreamProgress(method, this.signal, actor.storage);
     this.#scope = this.progress?.extend(scope) ?? scope;
-    this.#output = actor.storage && scope.runInAsyncScope(outputScope);
-    scope.runInAsyncScope(() => runningQuery(actor))?.continueAsStream(this.signal);
-    // The stream fails with its next value: see `hold`.
-    if (this.#output !== undefined) this.#output.onUndoneRead = () => {};
+    const query = scope.runInAsyncScope(() => runningQuery(actor));
+    query?.continueAsStream(this.signal);
+    this.#isQuery = query !== undefined;
     this.ended = new Promise((resolve) => {
       this.#onEnded = resolve;
     });
@@ -103,10 +101,9 @@ export class GeneratorRun implements OpenStream {
     return step;
   }
 
-  /** Holds what the generator has produced until the writes before it are durable. @throws if it has read undone writes */
+  /** Holds what the generator has produced until the writes before it are durable. */
   hold<Value>(value: Value, storage: CellStorage): Value | Promise<Value> {
-    if (this.#output?.undoneRead !== undefined) throw this.#output.undoneRead.failure;
-    return storage.pass(value, this.#output instanceof QueryRun);
+    return storage.pass(value, this.#isQuery && this.isResumable);
   }
 
   interrupt(): void {
@@ -161,7 +158,6 @@ export class GeneratorRun implements OpenStream {
   #end(): void {
     const { actor, streams } = this.#context;
     this.#deadline?.cancel();
-    if (this.#output !== undefined) this.#output.onUndoneRead = undefined;
     this.#onEnded?.();
     this.#onEnded = undefined;
     // `onStop` may follow, which runs in no context.

@@ -36,6 +36,8 @@ export class QueryRun implements OutputScope {
   phase: "waiting" | "delayed" | "running" | "over" = "waiting";
   /** What the storage shows to this query, from its first read on. */
   view: unknown;
+  /** From then on, its stream and other code that it has started read and send like timers. They still cannot write. */
+  hasResponded = false;
   readonly #end: CallEnd;
   readonly #held: HeldOutput[] = [];
   #streamSignal: AbortSignal | undefined;
@@ -60,6 +62,8 @@ export class QueryRun implements OutputScope {
   }
 
   send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    const { storage } = this.host.cell;
+    if (this.hasResponded && storage?.sendOutside !== undefined) return storage.sendOutside(value, act);
     if (this.#isOpen()) return inScope(undefined, act, value);
     const { promise, reject, resolve } = Promise.withResolvers<Result>();
     const held = snapshot(value);
@@ -80,7 +84,7 @@ export class QueryRun implements OutputScope {
   returned(value: unknown): void {
     if (isGenerator(value)) {
       // A generator has read nothing yet, so only its values wait for commits.
-      this.#pass({ release: () => this.close() && this.host.openStream(this.call, this.#end, value) });
+      this.#pass({ release: () => this.#finish() && this.host.openStream(this.call, this.#end, value) });
       return;
     }
     const held = this.#isOpen() ? value : snapshot(value);
@@ -112,7 +116,12 @@ export class QueryRun implements OutputScope {
   }
 
   #respond(respond: () => void): void {
-    this.#hold({ release: () => this.close() && respond() });
+    this.#hold({ release: () => this.#finish() && respond() });
+  }
+
+  #finish(): boolean {
+    this.hasResponded = this.close();
+    return this.hasResponded;
   }
 
   #hold(output: HeldOutput): void {

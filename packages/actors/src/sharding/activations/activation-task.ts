@@ -28,7 +28,6 @@ export class ActivationTask {
   readonly #onEnd: (end: TaskEnd) => void;
   /** Undefined without a storage. */
   #scope: OutputScope | undefined;
-  #isStopped = false;
   #over: PromiseWithResolvers<void> | undefined;
 
   /** Begins the work. @param onEnd is called once, and never before the constructor has returned */
@@ -39,7 +38,6 @@ export class ActivationTask {
     const { stored } = activation;
     const begin = async () => {
       this.#scope = outputScope();
-      if (this.#scope !== undefined) this.#scope.onUndoneRead = () => this.#abortSignal();
       await work(this.#controller.signal);
     };
     const { promise: running, reject, resolve } = Promise.withResolvers<void>();
@@ -51,11 +49,6 @@ export class ActivationTask {
   }
 
   abort(): void {
-    this.#isStopped = true;
-    this.#abortSignal();
-  }
-
-  #abortSignal(): void {
     if (this.#controller.signal.aborted) return;
     // Abort in the scope of the storage: the listeners are code of the worker, whose messages must wait for its writes.
     detached(() => inScope(this.#scope, () => this.#controller.abort()));
@@ -74,11 +67,9 @@ export class ActivationTask {
     this.#end();
   }
 
-  #end(given?: TaskEnd["thrown"]): void {
+  #end(thrown?: TaskEnd["thrown"]): void {
     if (this.#activation.task !== this) return;
-    const wasAborted = this.#isStopped;
-    // A run that has read an undone write has failed, however it ends.
-    const thrown = this.#scope?.undoneRead ? { error: this.#scope.undoneRead.failure } : given;
+    const wasAborted = this.#controller.signal.aborted;
     // Abort after a normal end, too: the work may have left something running that listens to the signal.
     this.abort();
     this.#activation.taskEnded();

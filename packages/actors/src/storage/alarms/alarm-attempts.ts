@@ -207,6 +207,6 @@ export class AlarmAttempts {
 
   /** Writes the alarm outside the scope of the call, because the writes of a call are undone if it throws. */
   #store(name: string, alarm: SetAlarm | undefined): void {
-    this.#gate.storeAlarm?.(name, alarm);
+    this.#gate.draft?.storeAlarm(name, alarm);
   }
 }

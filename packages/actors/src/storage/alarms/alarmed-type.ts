@@ -58,11 +58,7 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   /** @internal */
   readonly hasEnded: boolean;
   /** @internal */
-  readonly storeAlarm: OutputGate["storeAlarm"];
-  /** @internal */
-  readonly dependsOnDraft: OutputGate["dependsOnDraft"];
-  /** @internal */
-  readonly reportTouch: OutputGate["reportTouch"];
+  readonly draft: OutputGate["draft"];
   /** @internal */
   runTask(access: RunAccess, run: () => unknown): void;
   /** @internal */

@@ -66,7 +66,7 @@ export class InstanceAlarms {
     // During the start, keep a due alarm, and make the new time its successor. The start hooks run before the handler
     // of the alarm that has caused the start, and would otherwise replace that alarm each time.
     const due = this.isStarting && next !== undefined && !this.#isDue(next) ? contents.alarms.get(name) : undefined;
-    this.#gate.touch?.(["alarm", name]);
+    this.#gate.draft?.touch(["alarm", name]);
     this.#gate.write(() => {
       if (due !== undefined && this.#isDue(due)) due.successor = next as SetAlarm;
       else if (own === undefined) contents.putAlarm(name, next);
@@ -124,6 +124,9 @@ export class InstanceAlarms {
       throw error;
     }
     attempts.confirmed();
+    const call = this.#gate.draft?.call();
+    // No code of the program has run in this call yet, so a write that was ignored meanwhile is not its own.
+    if (call !== undefined) call.failure &&= undefined;
     if (!attempts.isCurrent(begun)) return undefined;
     const [name, alarm] = begun;
     const task = taskOfAlarm(name);
@@ -136,6 +139,7 @@ export class InstanceAlarms {
       // Await only a promise. The deletion has to join the writes of a synchronous handler, whose message can begin
       // their commit.
       if (typeof Object(result).then === "function") await result;
+      call?.throwIfFailed();
       ended(true);
     } catch (error) {
       ended(false);

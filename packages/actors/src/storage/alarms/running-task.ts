@@ -1,6 +1,6 @@
 import { type Clock, detached, wallTime } from "@rollcall/core";
 import { inScope, type OutputScope, outputScope, type TaskRun } from "../../kernel/index.js";
-import { describeItem } from "../gate/one-draft.js";
+import { describeItem } from "../gate/item.js";
 import { type SetAlarm, taskOfAlarm } from "../gate/stored-state.js";
 import type { RunAccess, TaskInProgress } from "../gate/task-writes.js";
 import type { NamedAlarm } from "./alarm-attempts.js";
@@ -81,7 +81,6 @@ export class RunningTask implements TaskInProgress {
 
   async #run(actor: TaskHook): Promise<void> {
     this.#scope = outputScope() as OutputScope;
-    this.#scope.onUndoneRead = () => this.abort();
     const [name, { failures: attempt }] = this.#begun;
     const { cell, contents } = this.#context.instance;
     if (cell.isStopping || contents.holdsTasks) this.abort();
@@ -96,9 +95,7 @@ export class RunningTask implements TaskInProgress {
   #end(thrown: { readonly error: unknown } | undefined): Awaited<TaskInProgress["over"]> {
     const { clock, instance, onEnd, onFailure } = this.#context;
     const [name, alarm] = this.#begun;
-    const undoneRead = this.#scope?.undoneRead;
-    const wasAborted = this.#controller.signal.aborted || undoneRead !== undefined;
-    if (undoneRead !== undefined) instance.reportTouch("dropped", undoneRead.item);
+    const wasAborted = this.#controller.signal.aborted || instance.draft.taint !== undefined;
     instance.contents.runningTasks?.delete(name);
     // The task may have left something running that listens to the signal.
     this.abort();
@@ -111,20 +108,20 @@ export class RunningTask implements TaskInProgress {
     else if (thrown !== undefined) {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);
-    } else if (instance.dependsOnDraft(this.#scope) && instance.attempts.isCurrent(this.#begun)) {
+    } else if (instance.draft.touched !== undefined && instance.attempts.isCurrent(this.#begun)) {
       // The task may have ended because of what it has read. So its end joins the draft, and is undone with it.
       this.#store(Object.assign(alarm, takenBack));
       instance.contents.putAlarm(name, undefined);
     } else this.#store(undefined);
     instance.taskEnded(this.#scope);
     onEnd(!wasAborted && thrown === undefined);
-    if (this.#hasStoppedItself && thrown === undefined && undoneRead === undefined) return "finished";
+    if (this.#hasStoppedItself && thrown === undefined) return "finished";
     return wasAborted ? "aborted" : thrown === undefined ? "finished" : "failed";
   }
 
   /** Does nothing if a call has stopped the task, or started it anew. */
   #store(alarm: SetAlarm | undefined): void {
     const { instance } = this.#context;
-    if (instance.attempts.isCurrent(this.#begun)) instance.storeAlarm(this.#begun[0], alarm);
+    if (instance.attempts.isCurrent(this.#begun)) instance.draft.storeAlarm(this.#begun[0], alarm);
   }
 }

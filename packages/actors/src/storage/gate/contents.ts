@@ -3,7 +3,7 @@ import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/stor
 import type { Attempts, Stored } from "../../kernel/index.js";
 import { costOf } from "../io/writer.js";
 import { copyOf, DraftMap } from "./draft-map.js";
-import type { Item } from "./one-draft.js";
+import type { Item } from "./item.js";
 import { isAttempts, type ListHead } from "./section-forms.js";
 import { BACKGROUND_ALARM, Sections } from "./sections.js";
 import {

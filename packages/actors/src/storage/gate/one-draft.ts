@@ -1,83 +1,219 @@
 /**
  * The three rules by which methods, tasks, timers, streams and queries share the storage of one instance. The *draft*
- * holds the writes of the running method, and is undone if that method throws.
+ * holds the writes of the running method. Other work *touches* the draft if it reads or writes one of the draft's values,
+ * lists or alarms, sends to one of its receivers, or calls `clear()`.
  *
- * 1. A draft belongs to its method. A write or a `flush()` of other work, and the end of a task, commit beside it
- *    (`Contents.sealBeside`). Calls, publishes and reentrant methods commit it early, because they can carry a field
- *    that the method has set.
- * 2. Work that touches a draft depends on it. To touch is to read or write one of its values, lists or alarms, to send
- *    to one of its receivers, or to `clear()`. The next write of that work commits the draft early. If the draft is
- *    undone first, that run or callback stores and sends nothing more ({@link Dependants}).
+ * 1. A draft belongs to its method. While it is untouched, other writes, a task's `flush()` and the end of a task commit
+ *    beside it. Any other `flush()`, a call and a publish commit it early. Once it is touched, each outside write does.
+ * 2. A touched draft is undone only with its instance, because its values may be in any field or closure by then. The
+ *    instance is *tainted*: it commits what was sealed before, takes nothing new from the program, and stops.
  * 3. A read is final. A query sees what all finished methods have written, and its response waits for their commit
  *    (`QueryRun`). A write that has failed is dropped with its instance (`StoredInstance`).
  */
-import { queueMicrotask } from "@rollcall/core/internal";
-import { type OutputScope, Refusal, titleOf } from "../../kernel/index.js";
-import { taskOfAlarm } from "./stored-state.js";
+import { outputScope, Refusal, titleOf } from "../../kernel/index.js";
+import type { Contents } from "./contents.js";
+import { describeItem, type Item } from "./item.js";
+import type { SetAlarm } from "./stored-state.js";
+import type { Clears, RunAccess } from "./task-writes.js";
+import { loggedRejection, type Taint, Turn } from "./turn.js";
 
-/** A part of the storage. Without a name, it stands for the names of all its members. */
-export type Item = readonly [part: "value" | "alarm" | "list" | "sends" | "storage", name?: string | undefined];
+const WARNINGS = {
+  committed:
+    "a task or timer has used a write of a running method, which commits that method early. Write after the last await",
+  tainted:
+    "a method has thrown after other code had read its write, so the actor restarts from the store. Write after the last await",
+  cleared:
+    "a task writes after its storage was cleared, so this run stores and sends nothing more. Check its signal before it writes",
+  restarted:
+    "an actor has restarted and its old instance still writes, which stores nothing. End its timers and loops in onStop",
+};
 
-/** Such as `the value "coins"`. */
-export function describeItem([part, name]: Item): string {
-  if (part === "storage" || part === "sends") return `the ${part}`;
-  if (name === undefined) return `the names of the ${part}s`;
-  const task = part === "alarm" ? taskOfAlarm(name) : undefined;
-  return `the ${task === undefined ? part : "task"} ${JSON.stringify(task ?? name)}`;
+/** See `OutputGate`. */
+interface DraftGate {
+  readonly name: string;
+  readonly contents: Contents;
+  readonly queue: object | undefined;
+  readonly failure: Refusal | undefined;
+  readonly isDropped: boolean;
+  readonly isCommitting: boolean;
+  readonly hasEnded: boolean;
+  readonly period: number;
+  openDraft(isOfCall: boolean): void;
+  sealDraft(): void;
+  sealBeside(change: () => void): void;
+  refuseDrafted(failure: () => Refusal): void;
+  verify(): void;
+  durable(): Promise<void>;
+  flush(): Promise<void>;
+  warn(message: string, item?: string): void;
+  restart(): void;
 }
 
-/** The work that has touched the present draft, by its scope. All code without a scope counts as one work. */
-export class Dependants {
-  /** Set if the draft has cleared the storage: see `RunAccess.clears`. */
-  clearsBefore: number | undefined;
-  readonly #touched = new Map<OutputScope | undefined, Item>();
-  readonly #readers = new Set<OutputScope>();
+/** Decides which writes of one instance join the draft, and when the draft is sealed or undone. */
+export class OneDraft {
+  /** The call that has written the draft. */
+  author: Turn | undefined;
+  /** The number of writes so far. */
+  changes = 0;
+  /** What other work has touched first. This field and the next ones are only declared, so that most actors lack them. */
+  declare touched: Item | undefined;
+  declare taint: Taint | undefined;
+  /** Undefined until the first task begins. */
+  declare clears: Clears | undefined;
+  /** Settles when the draft is sealed or undone. Undefined unless a stream waits for that. */
+  declare private end: PromiseWithResolvers<void> | undefined;
+  readonly #gate: DraftGate;
 
-  /** What that work has touched first. */
-  itemOf(work: OutputScope | undefined): Item | undefined {
-    return this.#touched.get(work);
+  constructor(gate: DraftGate) {
+    this.#gate = gate;
   }
 
-  /** For a scope that other callbacks share, or that a reader has started. It outlives an undone draft. */
-  add(work: OutputScope | undefined, item: Item): void {
-    if (!this.#touched.has(work)) this.#touched.set(work, item);
+  /** Undefined if this actor has not started the running code. */
+  work(): Turn | undefined {
+    const scope = outputScope();
+    return scope instanceof Turn && scope.gate === this.#gate ? scope : undefined;
   }
 
-  /** For the scope of one run or callback. */
-  addReader(work: OutputScope, item: Item): void {
-    this.add(work, item);
-    this.#readers.add(work);
+  /** Undefined unless the running code belongs to a call or a hook in progress. */
+  call(): Turn | undefined {
+    const work = this.work();
+    return work?.isOver === false ? work : undefined;
   }
 
-  /** The draft is undone. */
-  undone(actor: string): void {
-    for (const reader of this.#readers) {
-      const item = describeItem(this.#touched.get(reader) as Item);
-      const what = `A method of ${titleOf(actor)} has thrown, so its change of ${item} was undone`;
-      const failure = new Refusal("NOT_CONFIRMED", `${what}. The code that has read it has to run again.`, { actor });
-      reader.undoneRead ??= { item, failure, dropped: new Set() };
-      if (reader.onUndoneRead !== undefined) queueMicrotask(reader.onUndoneRead);
+  /** The running code reads an item, or is about to write it. */
+  touch(item: Item): void {
+    const gate = this.#gate;
+    if (!gate.contents.hasDraft() && !gate.isCommitting && !gate.isDropped && this.taint === undefined) return;
+    const work = this.work();
+    if (work !== undefined) work.usedPeriod = gate.period;
+    if (work === this.author || !this.#isRunning() || !gate.contents.isDrafted(item)) return;
+    if (work?.isOver === false) gate.sealDraft();
+    else this.touched ??= item;
+  }
+
+  /** See `OutputGate.write`. */
+  write(change: () => void): void {
+    const [gate, work] = [this.#gate, this.work()];
+    const call = work?.isOver === false ? work : undefined;
+    if (work !== undefined) work.usedPeriod = gate.period;
+    if (work?.access !== undefined && !this.#admits(work.access)) return;
+    if (this.taint !== undefined) {
+      // Write a draft that is never sealed. An error would end the process in a timer, and a loop that waits for its own
+      // write has to end.
+      if (gate.hasEnded) gate.warn(WARNINGS.restarted);
+      change();
+      return;
     }
+    // Ignore a write outside a call once the instance is dropped. An error in a timer would end the process before
+    // `onStop` can cancel the timer, and nothing can learn of this write.
+    if (gate.isDropped && call === undefined) return;
+    if (gate.failure !== undefined) throw gate.failure;
+    this.changes++;
+    if (call === undefined && this.#isUntouched()) {
+      gate.sealBeside(change);
+      return;
+    }
+    if (call === undefined && this.touched !== undefined) gate.warn(WARNINGS.committed, describeItem(this.touched));
+    this.#openFor(call);
+    call?.wrote();
+    change();
+    if (call === undefined) gate.sealDraft();
   }
-}
 
-/**
- * For work that has read an undone write, and now touches an item. Its writes are dropped without an error, so that a
- * tick still sets its next timer. But a loop must not go on like that for ever.
- *
- * Code that an ended call or callback has left behind, such as `setInterval`, can have one scope for all its ticks. An
- * error there would end the process. So it begins afresh when it repeats the read, or a write that was dropped.
- *
- * @returns whether the work begins afresh
- * @throws ActorError `NOT_CONFIRMED` if a run or callback repeats a write that was dropped
- */
-export function beginsAfresh(work: OutputScope, item: Item, isRead: boolean): boolean {
-  const { onUndoneRead, undoneRead } = work;
-  if (undoneRead === undefined) return false;
-  const [name, isLeftBehind] = [describeItem(item), onUndoneRead === undefined];
-  if (isRead) return isLeftBehind && name === undoneRead.item;
-  const isRepeated = undoneRead.dropped.has(name);
-  undoneRead.dropped.add(name);
-  if (isRepeated && !isLeftBehind) throw undoneRead.failure;
-  return isRepeated;
+  /** Stores the attempts or the end of an alarm beside the draft, whatever code is running. No error undoes that. */
+  storeAlarm(name: string, alarm: SetAlarm | undefined): void {
+    const gate = this.#gate;
+    if (gate.isDropped) return;
+    if (gate.failure !== undefined) throw gate.failure;
+    if (gate.contents.isDrafted(["alarm", name])) gate.sealDraft();
+    gate.sealBeside(() => gate.contents.putAlarm(name, alarm));
+  }
+
+  /** The running code clears the storage. */
+  clearing(): void {
+    this.clears?.cleared(this.work());
+  }
+
+  /** Gives a call a draft, so that its next output commits it although it has written nothing. */
+  mark(call: Turn): void {
+    if (this.#gate.failure !== undefined) return;
+    this.#openFor(call);
+    this.#gate.contents.touch();
+  }
+
+  /** `storage.flush()`. */
+  confirm(): Promise<void> {
+    const [gate, work] = [this.#gate, this.work()];
+    const failure = this.taint?.failure ?? work?.ignoredWrite;
+    if (failure !== undefined) return loggedRejection(failure);
+    const isBeside = work?.running === "task" && this.#isUntouched();
+    if (work?.isOver === false && work.needsMark) this.mark(work);
+    if (isBeside || !gate.contents.hasDraft()) gate.verify();
+    return isBeside ? gate.durable() : gate.flush();
+  }
+
+  /**
+   * Like `OutputGate.flush`, but leaves it to a running call when its draft commits. Rejects if that call throws, because
+   * the output may tell of the writes that are undone.
+   */
+  flushAfterCall(): Promise<void> {
+    if (this.#gate.failure !== undefined || !this.#isRunning()) return this.#gate.flush();
+    this.end ??= Promise.withResolvers();
+    return this.end.promise.then(() => this.#gate.durable());
+  }
+
+  /** Undoes the writes of a call that has thrown. */
+  undo(call: Turn | undefined): void {
+    const [gate, { touched }] = [this.#gate, this];
+    if (call === undefined || this.author !== call || !gate.contents.hasDraft()) return;
+    gate.contents.undo();
+    this.clears?.undone();
+    this.author = undefined;
+    const why = `${titleOf(gate.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
+    gate.refuseDrafted(() => new Refusal("NOT_CONFIRMED", why));
+    this.ended(this.end && new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
+    // An actor without a store keeps running, because its fields are its only state.
+    if (touched !== undefined && gate.queue !== undefined && gate.failure === undefined) this.#taint(call, touched);
+  }
+
+  /** The draft is sealed. @param failure set if it is lost instead */
+  ended(failure?: Refusal): void {
+    this.touched &&= undefined;
+    this.clears?.sealed();
+    if (failure === undefined) this.end?.resolve();
+    else this.end?.reject(failure);
+    this.end &&= undefined;
+  }
+
+  #taint(by: Turn, touched: Item): void {
+    const [actor, item] = [this.#gate.name, describeItem(touched)];
+    const message = `${titleOf(actor)} restarts, because a method has thrown after other code had read its change of ${item}.`;
+    this.taint = { by, failure: new Refusal("NOT_CONFIRMED", message, { actor }) };
+    this.#gate.warn(WARNINGS.tainted, item);
+    this.#gate.restart();
+  }
+
+  /** Whether a write of a task counts. @throws ActorError `NOT_CONFIRMED` if the task was given up */
+  #admits(access: RunAccess): boolean {
+    const { hasEnded, name } = this.#gate;
+    if (access.isGivenUp && !hasEnded)
+      throw new Refusal("NOT_CONFIRMED", `A task of ${titleOf(name)} has ignored its signal, and can no longer write.`);
+    if (this.clears?.admits(access, name) !== false) return true;
+    this.#gate.warn(WARNINGS.cleared, describeItem(["storage"]));
+    return false;
+  }
+
+  #isRunning(): boolean {
+    return this.author?.isOver === false && this.#gate.contents.hasDraft();
+  }
+
+  #isUntouched(): boolean {
+    return this.touched === undefined && this.#isRunning();
+  }
+
+  #openFor(author: Turn | undefined): void {
+    this.#gate.openDraft(author !== undefined);
+    if (author !== this.author) this.#gate.sealDraft();
+    this.author = author;
+  }
 }

@@ -1,35 +1,17 @@
 import { disown } from "@rollcall/core/internal";
 import type { RecordGuard, RecordId, RecordWrite } from "@rollcall/core/store";
-import {
-  type CallEnd,
-  CallerContext,
-  committed,
-  enterScope,
-  inScope,
-  type Once,
-  type OutputScope,
-  outputScope,
-  Refusal,
-  snapshot,
-  titleOf,
-} from "../../kernel/index.js";
+import { type CallEnd, inScope, type Once, type OutputScope, Refusal, titleOf } from "../../kernel/index.js";
 import { isEmpty } from "../io/fenced-writes.js";
 import type { StoreQueue } from "../io/store-queue.js";
 import type { Writer } from "../io/writer.js";
 import type { Permit, PermitWaiter } from "../session/permit.js";
 import { Term } from "../session/term.js";
 import type { Contents } from "./contents.js";
-import { beginsAfresh, Dependants, describeItem, type Item } from "./one-draft.js";
+import { OneDraft } from "./one-draft.js";
 import type { Commits, OpenRecord } from "./open-record.js";
 import type { Sections } from "./sections.js";
-import type { SetAlarm } from "./stored-state.js";
 import type { RunAccess, TaskPatience } from "./task-writes.js";
-
-/** Something that leaves the actor when the writes before it are durable. */
-interface Output {
-  release(): void;
-  refuse(error: unknown): void;
-}
+import { type Output, Turn } from "./turn.js";
 
 interface WriteInFlight {
   readonly outputs: Output[];
@@ -40,8 +22,6 @@ interface WriteInFlight {
   readonly knowsState: ((state: string | null) => boolean) | undefined;
 }
 
-const NO_END: CallEnd = { succeed() {}, fail() {} };
-
 /**
  * - `closing`: the last hook has run, and its writes are being committed.
  * - `dropped`: the instance may differ from its record, and has been told to stop.
@@ -49,139 +29,9 @@ const NO_END: CallEnd = { succeed() {}, fail() {} };
  */
 type Phase = "running" | "closing" | "dropped" | "ended";
 
-// The released types of `Turn` and `OutputGate` refer to each other, so two files would be an import circle.
-/** One call or hook, whose writes are the draft. Or other work of the actor, such as a task or a timer: see `one-draft.ts`. */
-export class Turn implements CallEnd, Output, OutputScope {
-  isOver: boolean;
-  /** Whether the call has read the storage after its actor had stopped. */
-  isStale = false;
-  /** @internal */
-  declare undoneRead: OutputScope["undoneRead"];
-  /** @internal */
-  declare onUndoneRead: OutputScope["onUndoneRead"];
-  /** @internal Set for a callback that has left the scope which it shared with others. */
-  declare shared: Turn | undefined;
-  /** @internal Set for the run of a task, and for the callbacks that the run has started. */
-  declare access: RunAccess | undefined;
-  readonly gate: OutputGate;
-  readonly #end: CallEnd;
-  /** The result, while it waits. */
-  #held: unknown;
-  #hasWritten = false;
-  #hasCommitted = false;
-  #onEarlyCommit: ((hasWritten: boolean) => void) | undefined;
-
-  /** @param end undefined for the callback of a timer, which is no call */
-  constructor(gate: OutputGate, end: CallEnd | undefined) {
-    this.gate = gate;
-    this.isOver = end === undefined;
-    this.#end = end ?? NO_END;
-  }
-
-  /** @deprecated Always false. */
-  get isDrafted(): boolean {
-    return false;
-  }
-
-  readAfterEnd(): void {
-    this.isStale = true;
-  }
-
-  /** Whether a draft of the call was sealed while the call went on. */
-  get hasCommitted(): boolean {
-    return this.#hasCommitted;
-  }
-
-  /** Whether the record has to say that the call has begun, before anything leaves the actor. */
-  get needsMark(): boolean {
-    return this.#onEarlyCommit !== undefined && !this.#hasCommitted;
-  }
-
-  /**
-   * Sets the listener for the early commits of a call that must take effect only once. What the listener amends joins
-   * the early commit.
-   */
-  watchCommits(listener: ((hasWritten: boolean) => void) | undefined): void {
-    this.#onEarlyCommit = listener;
-  }
-
-  wrote(): void {
-    this.#hasWritten = true;
-  }
-
-  /** The draft of this call is sealed. */
-  sealed(): void {
-    if (this.isOver) return;
-    this.#onEarlyCommit?.(this.#hasWritten);
-    this.#hasCommitted = true;
-  }
-
-  once(once: Once, method: string, run: () => unknown): unknown {
-    return this.gate.handleOnce(this, once, method, run);
-  }
-
-  succeed(value: unknown): void {
-    this.isOver = true;
-    if (this.gate.isOpen()) {
-      this.#end.succeed(value);
-      return;
-    }
-    try {
-      this.#held = snapshot(value);
-    } catch (error) {
-      // A getter of the result has thrown.
-      this.fail(error);
-      return;
-    }
-    this.gate.hold(this);
-  }
-
-  fail(thrown: unknown): void {
-    this.isOver = true;
-    this.gate.undo(this);
-    const release = () => this.#end.fail(this.#hasCommitted ? committed(thrown) : thrown);
-    this.gate.hold({ release, refuse: (error) => this.refuse(error) });
-  }
-
-  release(): void {
-    const held = this.#held;
-    // Drop the reference to the result, because a timer of the call can keep this turn alive.
-    this.#held = undefined;
-    this.#end.succeed(held);
-  }
-
-  refuse(error: unknown): void {
-    this.#end.fail(error);
-  }
-
-  send<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
-    if (this.undoneRead !== undefined) return this.gate.refuseUndone(this.undoneRead);
-    if (this.access?.failure !== undefined) return loggedRejection(this.access.failure);
-    if (this.needsMark) this.gate.mark(this);
-    // A task or a timer may have read such a write before its actor was given up.
-    if (this.gate.hasLostWrite && (this.onUndoneRead !== undefined || this.gate.dependsOnDraft(this)))
-      this.isStale = true;
-    // Send at once if the gate is open, or if the actor has ended and this turn has read no stale state. A timer or a
-    // connection that the actor has created may outlive the actor, and serve other code.
-    if (this.gate.isOpen() || (this.isOver && this.gate.hasEnded && !this.isStale))
-      return inScope(undefined, act, value);
-    const { promise, reject, resolve } = Promise.withResolvers<Result>();
-    const held = snapshot(value);
-    const context = inScope(undefined, () => new CallerContext());
-    const refuse = (error: unknown) => {
-      // Mark the rejection as handled. The caller of the actor gets the error. A message that the actor does not await
-      // must not end the process.
-      promise.catch(() => {});
-      reject(error);
-    };
-    this.gate.hold({ release: () => resolve(context.runInAsyncScope(async () => await act(held))), refuse }, this);
-    return promise;
-  }
-}
-
 /**
  * Commits the writes of one instance. Holds all that leaves the instance, in order, until the writes before it are
- * durable and the permit is valid.
+ * durable and the permit is valid. Its {@link OneDraft} decides which writes are ready for a commit.
  */
 export abstract class OutputGate implements PermitWaiter, Writer {
   abstract readonly name: string;
@@ -196,18 +46,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly id: RecordId;
   readonly shard: number;
   readonly contents: Contents;
+  readonly draft: OneDraft = new OneDraft(this);
+  /** Rises whenever all writes are confirmed. So the writes that an instance loses are all of its last period. */
+  period = 0;
   /** @internal Whether a write waits because the store takes none. Only declared, so that most actors have no such field. */
   declare protected isRefused: boolean | undefined;
-  /** @internal Undefined unless other work has touched the draft. Only declared, like `isRefused`. */
-  declare private dependants: Dependants | undefined;
-  /** @internal Whether any work has read a write that was undone. */
-  declare hasUndoneRead: boolean | undefined;
   /** @internal Whether the instance has ended with a write that was not confirmed. */
   declare hasLostWrite: boolean | undefined;
   /** @internal Set from the start of a task until the writes of the last task are confirmed. */
   declare protected patience: TaskPatience | undefined;
-  /** @internal How often the storage was cleared since the first task began. */
-  declare protected clears: number | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
@@ -218,13 +65,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   /** The errors for an instance that was dropped, and for one that has stopped in good order. */
   #dropped: Refusal | undefined;
   #stopped: Refusal | undefined;
-  /** The call that has written the draft. */
-  #author: Turn | undefined;
-  /** Settles when that draft is sealed or undone. Undefined unless a stream waits for that. */
-  #draftEnd: PromiseWithResolvers<void> | undefined;
   /** What has to follow the write in flight. */
   #due: "nothing" | "write" | "removal" = "nothing";
-  #changes = 0;
   /**
    * What waits for the next write. The last `#drafted` outputs follow writes of the draft, and fail if it is undone.
    */
@@ -254,8 +96,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   protected abstract drop(): void;
   /** A draft that has changed the sections is sealed. */
   protected abstract sectionsChanged(): void;
-  /** @internal Other work has touched an item of a draft, so that the draft was committed early, or the work was dropped. */
-  abstract reportTouch(outcome: "committed" | "dropped" | "cleared", item: string): void;
+  /** Stops the instance in good order, because it is tainted. */
+  abstract restart(): void;
+  abstract warn(message: string, item?: string): void;
   /** Calls `run` unless the record shows that the call was handled. */
   abstract handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown;
 
@@ -266,6 +109,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const message = `${titleOf(this.name)} has stopped, so its storage takes no more writes.`;
     this.#stopped ??= new Refusal("NOT_CONFIRMED", message, { actor: this.name });
     return this.#stopped;
+  }
+
+  get isDropped(): boolean {
+    return this.#phase === "dropped";
   }
 
   get hasEnded(): boolean {
@@ -311,11 +158,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   /** Whether all that the actor has written is durable, nothing waits, and its state is the current one. */
   isOpen(): boolean {
     if (!this.#isKnownOpen) {
-      const isClean =
-        this.#phase === "running" &&
-        this.#due === "nothing" &&
-        this.#inFlight === undefined &&
-        !this.contents.hasDraft();
+      const isClean = this.#phase === "running" && !this.#hasUnconfirmed();
       this.#isKnownOpen = isClean && this.#next.length === 0 && this.#durable === undefined;
     }
     return this.#isKnownOpen && this.permit.state() === "valid";
@@ -323,84 +166,35 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /**
    * Changes the contents. A change outside a call or a hook is sealed at once, because nothing would seal it later.
-   * The caller has to {@link touch} what it changes first.
+   * The caller has to {@link OneDraft.touch} what it changes first.
    *
    * @throws the {@link failure}
    */
   write(change: () => void): void {
-    const work = this.#work();
-    const author = work?.isOver === false ? work : undefined;
-    if (work?.access !== undefined && !this.#admits(work.access)) return;
-    // Ignore a write outside a call once the instance is dropped. An error in a timer would end the process before
-    // `onStop` can cancel the timer, and nothing can learn of this write.
-    if (this.#phase === "dropped" && author === undefined) return;
-    if (this.failure !== undefined) throw this.failure;
-    if (author === undefined) {
-      if (work?.undoneRead !== undefined) this.reportTouch("dropped", work.undoneRead.item);
-      else this.#writeOutside(change, this.dependants?.itemOf(work));
-      return;
-    }
-    this.#draftFor(author);
-    author.wrote();
-    this.#changes++;
-    change();
+    this.draft.write(change);
   }
 
-  /** @internal The running code clears the storage. Other runs of tasks would write the deleted data back. */
-  clearing(): void {
-    if (this.clears === undefined) return;
-    const { access, isOver } = this.#work() ?? {};
-    if (isOver === false) {
-      this.dependants ??= new Dependants();
-      this.dependants.clearsBefore ??= this.clears;
-    }
-    this.clears++;
-    if (access !== undefined) access.clears = this.clears;
+  /** The draft is about to change. */
+  openDraft(isOfCall: boolean): void {
+    if (this.#commits.problem !== undefined && isOfCall) this.#rememberRecord();
+    this.#isKnownOpen = false;
   }
 
-  /** @internal Stores the attempts or the end of an alarm, whatever code is running. No error undoes that. */
-  storeAlarm(name: string, alarm: SetAlarm | undefined): void {
-    if (this.contents.isDrafted(["alarm", name])) this.#seal();
-    inScope(new Turn(this, undefined), () => this.write(() => this.contents.putAlarm(name, alarm)));
-  }
-
-  /** @internal The running code reads an item, or is about to write it. */
-  touch(item: Item, isRead = false): void {
-    if (!this.contents.hasDraft() && !this.hasUndoneRead) return;
-    let work = this.#work();
-    if (work !== undefined && beginsAfresh(work, item, isRead)) work = this.#leave(work);
-    if (work === this.#author || !this.#hasRunningDraft() || !this.contents.isDrafted(item)) return;
-    if (work?.isOver === false) {
-      this.#seal();
-      return;
-    }
-    this.dependants ??= new Dependants();
-    this.dependants.add(work?.shared ?? work, item);
-    if (work !== undefined)
-      this.dependants.addReader(work.onUndoneRead || work.shared ? work : this.#leave(work), item);
-  }
-
-  /** @internal */
-  dependsOnDraft(work: OutputScope | undefined): boolean {
-    return this.dependants?.itemOf(work) !== undefined;
-  }
-
-  /** @internal The result of an output whose work has read an undone write. */
-  refuseUndone({ failure, item }: NonNullable<Turn["undoneRead"]>): Promise<never> {
-    this.reportTouch("dropped", item);
-    return loggedRejection(failure);
-  }
-
-  /** Gives a call a draft, so that its next output commits it although it has written nothing. */
-  mark(turn: Turn): void {
-    if (this.#phase !== "running") return;
-    this.#draftFor(turn);
-    this.contents.touch();
-  }
-
-  /** Seals the draft, so that it can no longer be undone. */
+  /** Seals the draft, so that it can no longer be undone. A tainted instance discards the draft instead. */
   sealDraft(): void {
-    this.#seal();
+    if (this.draft.taint !== undefined) this.contents.undo();
+    if (!this.contents.hasDraft()) return;
+    this.#sealContents();
+    this.draft.author = undefined;
+    this.#drafted = 0;
+    this.#commitSoon("write");
+  }
+
+  /** Seals a change, and leaves the draft open. */
+  sealBeside(change: () => void): void {
+    this.contents.sealBeside(change);
+    if (this.contents.sections !== undefined) this.sectionsChanged();
+    this.#commitSoon("write");
   }
 
   /**
@@ -433,36 +227,21 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#placeAfterSealed(output);
   }
 
-  /**
-   * Like {@link flush}, but leaves it to a running call when its draft commits. Rejects if that call throws, because
-   * the output may tell of the writes that are undone.
-   */
-  flushAfterCall(): Promise<void> {
-    if (this.#phase !== "running" || !this.#hasRunningDraft()) return this.flush();
-    this.#draftEnd ??= Promise.withResolvers();
-    return this.#draftEnd.promise.then(() => this.durable());
-  }
-
   /** Resolves at a moment at which no later instance can have loaded the record. */
   owned(): Promise<void> {
     return this.#waitAsOutput((output) => this.#release([output]));
   }
 
   /** Undoes the writes of a call that has thrown. */
-  undo(turn = this.#current()): void {
-    if (turn === undefined || this.#author !== turn || !this.contents.hasDraft()) return;
-    this.contents.undo();
-    if (this.dependants !== undefined) this.hasUndoneRead = true;
-    this.clears &&= this.dependants?.clearsBefore ?? this.clears;
-    this.dependants?.undone(this.name);
-    this.dependants &&= undefined;
-    this.#author = undefined;
-    if (this.#drafted === 0 && this.#draftEnd === undefined) return;
+  undo(turn = this.draft.call()): void {
+    this.draft.undo(turn);
+  }
+
+  /** Fails the outputs that have followed the writes of a draft that is undone. */
+  refuseDrafted(failure: () => Refusal): void {
     const undone = this.#next.splice(this.#next.length - this.#drafted);
     this.#drafted = 0;
-    const why = `${titleOf(this.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
-    this.#refuse(undone, new Refusal("NOT_CONFIRMED", why));
-    this.#endDraft(new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
+    if (undone.length > 0) this.#refuse(undone, failure());
   }
 
   /**
@@ -472,8 +251,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
    *   together
    */
   hold(output: Output, turn?: Turn): void {
-    const isDrafted = turn?.isOver === false && turn === this.#author && this.contents.hasDraft();
-    if (this.#phase === "running" && !isDrafted) this.#seal();
+    const isDrafted = turn?.isOver === false && turn === this.draft.author && this.contents.hasDraft();
+    if (this.#phase === "running" && !isDrafted) this.sealDraft();
     if (this.#phase !== "running") output.refuse(this.failure);
     else if (this.isOpen()) output.release();
     else {
@@ -490,33 +269,26 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Resolves when the writes so far are durable. */
   flush(): Promise<void> {
-    return new Promise((release, refuse) => this.hold({ release, refuse }, this.#current()));
+    return new Promise((release, refuse) => this.hold({ release, refuse }, this.draft.call()));
   }
 
   /** Like {@link flush}, but the store confirms the record also if nothing was written. */
   confirm(): Promise<void> {
-    const [turn, work] = [this.#current(), this.#work()];
-    if (work?.undoneRead !== undefined) return this.refuseUndone(work.undoneRead);
-    if (work?.access?.failure !== undefined) return loggedRejection(work.access.failure);
-    if (turn === undefined && this.#hasRunningDraft() && !this.dependsOnDraft(work)) {
-      this.verify();
-      return this.durable();
-    }
-    if (turn?.needsMark) this.mark(turn);
-    if (!this.contents.hasDraft()) this.verify();
-    return this.flush();
+    return this.draft.confirm();
   }
 
-  /** Runs the callback of a timer, outside any call. @param setBy the work that has set the timer */
+  /**
+   * Runs a task, a worker or the callback of a timer, outside any call.
+   *
+   * @param setBy the work that has set the timer
+   * @param access of the task, or of the task that has set the timer
+   */
   runTimer(callback: () => unknown, setBy?: OutputScope, access?: RunAccess): void {
-    const turn = new Turn(this, undefined);
-    turn.access = access;
-    const touched = setBy && this.dependants?.itemOf(setBy);
-    if (touched !== undefined) this.dependants?.add(turn, touched);
-    turn.onUndoneRead = () => {};
+    const turn = Object.assign(new Turn(this, undefined), { access });
+    turn.running = access !== undefined && setBy === undefined ? "task" : "callback";
     const result = inScope(turn, callback);
     const ended = () => {
-      turn.onUndoneRead = undefined;
+      turn.running = undefined;
     };
     if (result instanceof Promise) result.then(ended, ended);
     else ended();
@@ -529,7 +301,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Marks the current turn as stale, so that it sends nothing more: it has read the storage of a stopped actor. */
   readAfterEnd(): void {
-    this.#work()?.readAfterEnd();
+    this.draft.work()?.readAfterEnd();
   }
 
   /** Runs a hook like a call. */
@@ -550,12 +322,14 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /** Runs the last hook. Resolves when an empty record is removed. Rejects if the hook throws, or its writes fail. */
   async finish(hook: () => unknown): Promise<void> {
-    const { contents } = this;
-    const changes = this.#changes;
+    const { contents, draft } = this;
+    const { changes } = draft;
     // Ignore a failed commit unless the hook has written. A failed commit has been logged, and the callers that waited
     // for it were told. The hook has no caller.
-    const unlessTold = (error: unknown) => (error === this.failure ? undefined : Promise.reject(error));
-    await this.run(hook).catch((error) => (this.#changes > changes ? Promise.reject(error) : unlessTold(error)));
+    const unlessTold = (error: unknown) =>
+      error === this.failure || error === draft.taint?.failure ? undefined : Promise.reject(error);
+    await this.run(hook).catch((error) => (draft.changes > changes ? Promise.reject(error) : unlessTold(error)));
+    this.sealDraft();
     // Remove an empty record, except while the store is unavailable: the removal would only delay a move.
     const isBare = contents.isBare && !contents.isDeferred && this.#guard === undefined;
     if (isBare && this.#commits.problem === undefined) this.#commitSoon("removal");
@@ -609,6 +383,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (written.state !== undefined) this.#isStoredEmpty = written.state === null;
     if (written.hasAlarms) this.alarmsChanged();
     this.#inFlight = undefined;
+    if (!this.#hasUnconfirmed()) this.period++;
     this.#release(written.outputs);
     if (this.#due !== "nothing" || this.#next.length > 0) this.#commits.write(this);
   }
@@ -659,54 +434,6 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.drop();
   }
 
-  #current(): Turn | undefined {
-    const work = this.#work();
-    return work?.isOver === false ? work : undefined;
-  }
-
-  /** Undefined if this actor has not started the running code. */
-  #work(): Turn | undefined {
-    const scope = outputScope();
-    return scope instanceof Turn && scope.gate === this ? scope : undefined;
-  }
-
-  /** Gives the running callback a scope of its own, so that an undone read stops no other callback. */
-  #leave(work: Turn): Turn {
-    const own = Object.assign(new Turn(this, undefined), { shared: work.shared ?? work, access: work.access });
-    enterScope(own);
-    return own;
-  }
-
-  /** Whether a write of a task counts. @throws ActorError `NOT_CONFIRMED` if the task was given up */
-  #admits(access: RunAccess): boolean {
-    const refusal = (why: string) =>
-      new Refusal("NOT_CONFIRMED", `A task of ${titleOf(this.name)} ${why}, and can no longer write.`);
-    if (access.isGivenUp && !this.hasEnded) throw refusal("has ignored its signal");
-    if (access.clears === this.clears && access.failure === undefined) return true;
-    access.failure ??= refusal("began before the storage was cleared");
-    this.reportTouch("cleared", describeItem(["storage"]));
-    return false;
-  }
-
-  #hasRunningDraft(): boolean {
-    return this.#author?.isOver === false && this.contents.hasDraft();
-  }
-
-  /** @param touched the item of the draft on which the change may rest */
-  #writeOutside(change: () => void, touched: Item | undefined): void {
-    this.#changes++;
-    if (touched === undefined && this.#hasRunningDraft()) {
-      this.contents.sealBeside(change);
-      if (this.contents.sections !== undefined) this.sectionsChanged();
-      this.#commitSoon("write");
-      return;
-    }
-    if (touched !== undefined) this.reportTouch("committed", describeItem(touched));
-    this.#draftFor(undefined);
-    change();
-    this.#seal();
-  }
-
   #waitAsOutput(place: (output: Output) => void): Promise<void> {
     return new Promise((release, refuse) => {
       if (this.failure !== undefined) throw this.failure;
@@ -721,35 +448,13 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     else this.#inFlight.outputs.push(output);
   }
 
-  #draftFor(author: Turn | undefined): void {
-    if (this.#commits.problem !== undefined && author !== undefined) this.#rememberRecord();
-    if (author !== this.#author) this.#seal();
-    this.#author = author;
-    this.#isKnownOpen = false;
-  }
-
   #sealContents(): void {
     const hasSections = this.contents.sections?.hasDraft;
-    this.#author?.sealed();
-    if (this.#author !== undefined) this.patience?.callCommits();
+    this.draft.author?.sealed();
+    if (this.draft.author !== undefined) this.patience?.callCommits();
     this.contents.seal();
-    this.dependants &&= undefined;
-    this.#endDraft();
+    this.draft.ended();
     if (hasSections) this.sectionsChanged();
-  }
-
-  #endDraft(failure?: Refusal): void {
-    if (failure === undefined) this.#draftEnd?.resolve();
-    else this.#draftEnd?.reject(failure);
-    this.#draftEnd = undefined;
-  }
-
-  #seal(): void {
-    if (!this.contents.hasDraft()) return;
-    this.#sealContents();
-    this.#author = undefined;
-    this.#drafted = 0;
-    this.#commitSoon("write");
   }
 
   #commitSoon(due: "write" | "removal"): void {
@@ -770,6 +475,16 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return { ...stored, id, shard, version: this.#version, guard, permit, commits: this.#commits };
   }
 
+  /** Whether the program can know of a write that the store has not confirmed. */
+  #hasUnconfirmed(): boolean {
+    return (
+      this.#due !== "nothing" ||
+      this.#inFlight !== undefined ||
+      this.contents.hasDraft() ||
+      this.draft.taint !== undefined
+    );
+  }
+
   #mayCommit(): boolean {
     return this.#phase === "running" || this.#phase === "closing";
   }
@@ -784,7 +499,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   #close(phase: "dropped" | "ended"): void {
-    if (this.contents.hasDraft() || this.#due !== "nothing" || this.#inFlight !== undefined) this.hasLostWrite = true;
+    if (this.#hasUnconfirmed()) this.hasLostWrite = true;
     const outputs = [this.#durable, this.#inFlight?.outputs, this.#next].flatMap((list) => list?.splice(0) ?? []);
     this.#durable = undefined;
     this.#phase = phase;
@@ -792,7 +507,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#inFlight = undefined;
     this.#due = "nothing";
     this.#drafted = 0;
-    if (this.#draftEnd !== undefined) this.#endDraft(this.failure);
+    if (this.contents.hasDraft()) this.draft.ended(this.failure);
     if (outputs.length > 0) this.#refuse(outputs, this.failure);
   }
 
@@ -804,22 +519,11 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 }
 
-/** A rejection that is marked as handled, because a message that the actor does not await must not end the process. */
-function loggedRejection(failure: Error): Promise<never> {
-  const refused = Promise.reject(failure);
-  refused.catch(() => {});
-  return refused;
-}
-
 /** What writes need of a gate. A migration has one without a store. */
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
   Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">> & {
     /** @internal */
-    readonly hasUndoneRead?: boolean | undefined;
+    readonly draft?: OneDraft;
     /** @internal */
-    readonly touch?: OutputGate["touch"];
-    /** @internal */
-    readonly clearing?: OutputGate["clearing"];
-    /** @internal */
-    readonly storeAlarm?: OutputGate["storeAlarm"];
+    readonly isCommitting?: boolean;
   };

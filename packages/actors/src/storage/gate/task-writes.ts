@@ -1,5 +1,6 @@
 /** How the writes of a task differ from those of a call. */
 import type { Clock } from "@rollcall/core";
+import { Refusal, titleOf } from "../../kernel/index.js";
 
 /** How much longer than a call's write the writes of tasks wait for the store, in milliseconds. */
 const TASK_PATIENCE_MS = 40_000;
@@ -12,6 +13,62 @@ export interface RunAccess {
   clears?: number;
   /** Set once a write was dropped. Nothing may leave the run afterwards, even if the `clear()` is undone. */
   failure?: Error;
+}
+
+/** See `Turn`. */
+interface LaterCall {
+  failure: Error | undefined;
+  onEnd: (() => void) | undefined;
+}
+
+/**
+ * Ignores the writes of the runs that began before a `clear()`, which would bring deleted data back. A queue can run the
+ * code of a later call in the context of such a run. So an ignored write fails the later calls that are in progress.
+ */
+export class Clears {
+  /** The number of the last `clear()` that was not undone. */
+  count = 0;
+  /** How often `clear()` was called since the first task began. */
+  #attempts = 0;
+  #beforeDraft: number | undefined;
+  /** The calls in progress, with the attempts before their start. */
+  readonly #calls = new Map<LaterCall, number>();
+
+  began(call: LaterCall): void {
+    if (this.#attempts === 0) return;
+    this.#calls.set(call, this.#attempts);
+    call.onEnd = () => this.#calls.delete(call);
+  }
+
+  /** @param by a run that clears the storage itself may go on writing */
+  cleared(by: { readonly isOver: boolean; readonly access: RunAccess | undefined } | undefined): void {
+    if (by?.isOver === false) this.#beforeDraft ??= this.count;
+    this.count = ++this.#attempts;
+    if (by?.access !== undefined) by.access.clears = this.count;
+  }
+
+  sealed(): void {
+    this.#beforeDraft = undefined;
+  }
+
+  undone(): void {
+    this.count = this.#beforeDraft ?? this.count;
+  }
+
+  /** Whether a write of a run counts. */
+  admits(access: RunAccess, actor: string): boolean {
+    if (access.clears === this.count && access.failure === undefined) return true;
+    const what = `A task of ${titleOf(actor)} began before the storage was cleared`;
+    access.failure ??= new Refusal("NOT_CONFIRMED", `${what}, and can no longer write.`);
+    for (const [call, count] of this.#calls) {
+      if (count === access.clears) continue;
+      const advice =
+        "Check the task's signal before it writes, and pass the jobs of a queue through AsyncResource.bind";
+      const message = `${what}, so a write in its context was ignored. That write may belong to this call. ${advice}.`;
+      call.failure ??= new Refusal("NOT_CONFIRMED", message, { actor });
+    }
+    return false;
+  }
 }
 
 export interface TaskInProgress {

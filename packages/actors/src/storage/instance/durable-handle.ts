@@ -45,7 +45,7 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
   }
 
   lists(): string[] {
-    this.#gate.touch?.(["list"], true);
+    this.#gate.draft?.touch(["list"]);
     return this.access().read()?.listNames.sort() ?? [];
   }
 
@@ -104,7 +104,7 @@ export class DurableHandle extends StorageHandle implements DurableStorage, Task
     if (queue === undefined) throw needsStore(actor);
     return {
       actor,
-      touch: (item, isRead) => gate.touch?.(item, isRead),
+      touch: (item) => gate.draft?.touch(item),
       read() {
         if (gate.hasEnded) gate.readAfterEnd?.();
         return contents.sections;

@@ -77,7 +77,7 @@ export class QueriedHandle extends DurableHandle {
     const access = super.access();
     return {
       ...access,
-      touch: (item, isRead) => runningQuery(this.#cell) ?? access.touch(item, isRead),
+      touch: (item) => this.#view(true) ?? access.touch(item),
       queriedLists: (isLatest) => this.#view(isLatest)?.lists,
       write: (change, isGrowing) => {
         this.#refuseInQuery("change a list or store a send");
@@ -86,10 +86,10 @@ export class QueriedHandle extends DurableHandle {
     };
   }
 
-  /** Undefined outside queries. All reads of one query see the same state. */
+  /** Undefined outside queries, and in their streams. All reads of one query see the same state. */
   #view(isLatest = false): ContentsView | undefined {
     const query = runningQuery(this.#cell);
-    if (query === undefined) return undefined;
+    if (query === undefined || query.hasResponded) return undefined;
     if (isLatest || query.phase === "over") return this.#contents.sealedView();
     query.view ??= this.#contents.sealedView();
     return query.view as ContentsView;

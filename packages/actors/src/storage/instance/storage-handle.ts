@@ -12,7 +12,7 @@ import {
 } from "../../kernel/index.js";
 import type { InstanceAlarms } from "../alarms/instance-alarms.js";
 import { storedValue } from "../gate/contents.js";
-import type { Item } from "../gate/one-draft.js";
+import type { Item } from "../gate/item.js";
 import type { Writable } from "../gate/output-gate.js";
 import type { StoreQueue } from "../io/store-queue.js";
 
@@ -82,14 +82,14 @@ export class StorageHandle implements ActorStorage {
         `${size}, and maxStorageBytes allows ${maxBytes}. Keep what grows in storage.list(), or raise it.`,
       );
     }
-    this.#gate.touch?.(["value", name]);
+    this.#gate.draft?.touch(["value", name]);
     this.#write(() => contents.putValue(name, value));
   }
 
   delete(name: string): boolean {
     const { contents } = this.#gate;
     checkName(name);
-    this.#gate.touch?.(["value", name]);
+    this.#gate.draft?.touch(["value", name]);
     const isSet = contents.values.has(name);
     if (isSet) this.#write(() => contents.putValue(name, undefined));
     else this.#deleteNothing();
@@ -107,10 +107,10 @@ export class StorageHandle implements ActorStorage {
 
   clear(): void {
     const { contents } = this.#gate;
-    this.#gate.touch?.(["storage"]);
+    this.#gate.draft?.touch(["storage"]);
     if (contents.values.size + contents.alarms.size === 0) this.#deleteNothing();
     this.#write(() => {
-      this.#gate.clearing?.();
+      this.#gate.draft?.clearing();
       for (const name of [...contents.values.keys()]) contents.putValue(name, undefined);
     });
     for (const name of [...contents.alarms.keys()]) this.#alarms.put(name, undefined);
@@ -160,17 +160,17 @@ export class StorageHandle implements ActorStorage {
   }
 
   #noteRead(item: Item): void {
-    this.#gate.touch?.(item, true);
+    this.#gate.draft?.touch(item);
     if (this.#gate.hasEnded === true) this.#gate.readAfterEnd?.();
   }
 
   #find(name: string): Stored | undefined {
-    const { contents, hasEnded, hasUndoneRead } = this.#gate;
+    const { contents, failure, isCommitting } = this.#gate;
     const stored = contents.values.get(name)?.stored;
     this.#noteRead(["value", name]);
     this.#lastName = name;
-    // Cache no value during a draft, which may still be undone, or if the gate has to notice each read.
-    this.#last = contents.hasDraft() || hasEnded || hasUndoneRead ? undefined : stored;
+    // Cache only a confirmed value, because the gate has to notice each read of a write that can still be lost.
+    this.#last = contents.hasDraft() || isCommitting || failure ? undefined : stored;
     return stored;
   }
 

@@ -9,7 +9,6 @@ import {
   needsStore,
   type Once,
   type OutputScope,
-  outputScope,
   Refusal,
   snapshot,
   titleOf,
@@ -19,8 +18,9 @@ import type { Waking } from "../alarms/alarm-timers.js";
 import { type AlarmHook, InstanceAlarms } from "../alarms/instance-alarms.js";
 import { Contents } from "../gate/contents.js";
 import type { OpenRecord } from "../gate/open-record.js";
-import { OutputGate, Turn } from "../gate/output-gate.js";
-import { type RunAccess, TaskPatience } from "../gate/task-writes.js";
+import { OutputGate } from "../gate/output-gate.js";
+import { Clears, type RunAccess, TaskPatience } from "../gate/task-writes.js";
+import { Turn } from "../gate/turn.js";
 import type { LiveBytes } from "../io/live-bytes.js";
 import { ListFeed } from "../lists/list-feed.js";
 import { DurableHandle } from "./durable-handle.js";
@@ -32,15 +32,6 @@ import type { StorageHandle, StorageRules } from "./storage-handle.js";
 
 /** Maximum number of responses and messages of one node that wait for one store. */
 const MAX_WAITING = 100_000;
-
-const TOUCHES = {
-  committed:
-    "a task or timer has used a write of a running method, which commits that method early. Write after the last await",
-  dropped:
-    "a task or timer has read a write that was undone, so this run stores and sends nothing more. A task runs again",
-  cleared:
-    "a task writes after its storage was cleared, so this run stores and sends nothing more. Check its signal before it writes",
-};
 
 /** The instances whose storage was read after their end. */
 const warned = new WeakSet<StoredInstance>();
@@ -112,8 +103,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
       now: () => clock.now(),
       wallTime: () => wallTime(clock),
       schedule: (delayMs, callback) => {
-        const setBy = outputScope();
-        const access = setBy instanceof Turn && setBy.gate === this ? setBy.access : undefined;
+        const setBy = this.draft.work();
+        const access = setBy?.access;
         return clock.schedule(delayMs, () => this.runTimer(callback, setBy, access));
       },
     };
@@ -143,6 +134,11 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return !contents.hasDraft() && !contents.hasAmendments && !contents.isBare && this.waiting === 0;
   }
 
+  /** Whether the fields of the actor may have values that it did not store. */
+  get mayDiffer(): boolean {
+    return this.failure !== undefined || this.draft.taint !== undefined;
+  }
+
   /** @internal Whether a second or later attempt of a send is under way. */
   get isRepeatingSend(): boolean {
     return this.#sectionTasks?.isRepeatingSend === true;
@@ -163,7 +159,8 @@ export class StoredInstance extends OutputGate implements CellStorage {
     if (!this.cell.isStopping) this.patience ??= new TaskPatience(this.#type.clock);
     if (this.patience !== undefined) this.patience.runs++;
     for (const scope of this.clearedRuns?.splice(0) ?? []) scope.access = undefined;
-    access.clears = this.clears ??= 0;
+    this.draft.clears ??= new Clears();
+    access.clears = this.draft.clears.count;
     this.runTimer(run, undefined, access);
   }
 
@@ -173,7 +170,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
    */
   taskEnded(scope: OutputScope | undefined): void {
     if (scope instanceof Turn && !scope.access?.isGivenUp) {
-      if (scope.access?.clears === this.clears) scope.access = undefined;
+      if (scope.access?.clears === this.draft.clears?.count) scope.access = undefined;
       else this.clearedRuns = [...(this.clearedRuns ?? []), scope];
     }
     const { patience } = this;
@@ -234,6 +231,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     const { bytes } = this.contents;
     this.#noteTimeout();
     super.write(change);
+    if (this.hasEnded) return;
     if (this.contents.bytes !== bytes) this.#type.largest?.set(this.name, this.contents.bytes);
     this.#type.live.written(this);
   }
@@ -248,7 +246,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
 
   holdsCalls(): boolean {
     // A call would see the refused writes, and fail with them. If they fail, the next instance handles the call.
-    if (this.isRefused) return true;
+    if (this.isRefused || this.draft.taint !== undefined) return true;
     if (this.#type.live.holds(this) || this.#sectionTasks?.holdsCalls() === true) return true;
     if (this.permit.state() !== "waiting") return false;
     this.permit.wait(this);
@@ -291,9 +289,12 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.#type.ended(this);
   }
 
-  begin(end: CallEnd): Turn | null {
+  begin(end: CallEnd): Turn<OutputGate> | null {
     if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
-    return this.#refusesCongested(end) ? null : new Turn(this, end);
+    if (this.#refusesCongested(end)) return null;
+    const turn = new Turn(this, end);
+    this.draft.clears?.began(turn);
+    return turn;
   }
 
   /** Fails a call if too many responses wait for the store. @returns whether it has failed */
@@ -312,23 +313,36 @@ export class StoredInstance extends OutputGate implements CellStorage {
     return true;
   }
 
-  pass<Value>(value: Value, isQuery = false): Value | Promise<Value> {
+  pass<Value>(value: Value, isOfEntries = false): Value | Promise<Value> {
     if (this.isOpen()) return value;
+    const { taint, touched } = this.draft;
+    if (taint !== undefined) return Promise.reject(taint.failure);
     const held = snapshot(value);
-    if (isQuery) return this.durable().then(() => held);
+    if (isOfEntries && touched === undefined) return this.durable().then(() => held);
     // Wait for the end of the running call only if it blocks the mailbox. A call of a reentrant actor may wait for a
     // further call, which the reader makes only when it has the value.
-    return detached(() => (this.cell.blocker === undefined ? this.flush() : this.flushAfterCall())).then(() => held);
+    return detached(() => (this.cell.blocker === undefined ? this.flush() : this.draft.flushAfterCall())).then(
+      () => held,
+    );
   }
 
   protected alarmsChanged(): void {
     this.#type.alarmsChanged(this);
   }
 
-  /** @internal */
-  reportTouch(outcome: keyof typeof TOUCHES, item: string): void {
-    const method = outcome === "committed" && { method: this.cell.current };
-    this.#type.sectionRules.warn(this.name, TOUCHES[outcome], { ...method, item });
+  sendOutside<Value, Result>(value: Value, act: (value: Value) => Promise<Result>): Promise<Result> {
+    return Object.assign(new Turn(this, undefined), { isStale: true }).send(value, act);
+  }
+
+  warn(message: string, item?: string): void {
+    this.#type.sectionRules.warn(this.name, message, item === undefined ? {} : { method: this.cell.current, item });
+  }
+
+  restart(): void {
+    // A start hook that has thrown stops the instance anyway, and its callers have to get its error.
+    if (this.alarms.isStarting) return;
+    // Stop only once the error of the call waits at the gate, so that the stop waits for that error, too.
+    detached(() => queueMicrotask(() => this.failure ?? this.#type.drop(this)));
   }
 
   protected drop(): void {

@@ -1,6 +1,6 @@
 import { describeValue, wallTime } from "@rollcall/core";
 import { ActorError, type Stored, type StoredList } from "../../kernel/index.js";
-import type { Item } from "../gate/one-draft.js";
+import type { Item } from "../gate/item.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
 import { needsSweep, RESERVED, type Sections } from "../gate/sections.js";
@@ -26,8 +26,8 @@ const MAX_NAME = 256;
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
-  /** See `OutputGate.touch`. */
-  touch(item: Item, isRead?: boolean): void;
+  /** See `OneDraft.touch`. */
+  touch(item: Item): void;
   /** The sealed lists, if a query is running. @param isLatest whether to include the writes since its first read */
   queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
   /** Changes the draft. @param isGrowing whether the record can need the later format for that */
@@ -160,7 +160,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
 
   /** The head, for a result that the program gets. */
   #readHead(): ListHead {
-    this.#access.touch(["list", this.#name], true);
+    this.#access.touch(["list", this.#name]);
     return this.#head();
   }
 

@@ -1,9 +1,10 @@
 import { detached, wallTime } from "@rollcall/core";
 import { committed, isActorError, type KeyedCall, Refusal, type Stored, titleOf } from "../../kernel/index.js";
-import type { OutputGate, Turn } from "../gate/output-gate.js";
+import type { OutputGate } from "../gate/output-gate.js";
 import type { Period } from "../gate/section-forms.js";
 import { decode, encode, type Sized, sized } from "../gate/section-values.js";
 import { RECEIPTS, RESERVED, type Sections } from "../gate/sections.js";
+import type { Turn } from "../gate/turn.js";
 import { appended, emptyList, SWEEP_MS } from "../lists/list-head.js";
 import { discardList, headOf, readEntry, trimList } from "../lists/own-lists.js";
 import { staleIndexLists, trimIndex } from "./index-lists.js";

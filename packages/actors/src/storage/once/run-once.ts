@@ -1,4 +1,4 @@
-import type { Turn } from "../gate/output-gate.js";
+import type { Turn } from "../gate/turn.js";
 
 /** Notes in the record what has become of a method. Each note is in the same commit as the writes that it tells of. */
 export interface Outcomes {
@@ -15,10 +15,11 @@ export function runOnce(turn: Turn, run: () => unknown, outcomes: Outcomes): unk
   const fail = (error: unknown) => {
     turn.watchCommits(undefined);
     turn.gate.undo(turn);
-    return outcomes.threw(error);
+    return outcomes.threw(turn.whyFailed() ?? error);
   };
   const succeed = (result: unknown) => {
     try {
+      turn.throwIfFailed();
       const response = outcomes.returned(result);
       turn.watchCommits(undefined);
       turn.gate.sealDraft();

@@ -9,9 +9,10 @@ import {
   inScope,
   titleOf,
 } from "../../kernel/index.js";
-import type { OutputGate, Turn } from "../gate/output-gate.js";
+import type { OutputGate } from "../gate/output-gate.js";
 import type { RejectedSend } from "../gate/section-forms.js";
 import { decode } from "../gate/section-values.js";
+import type { Turn } from "../gate/turn.js";
 import { runOnce } from "../once/run-once.js";
 import { reviveError } from "../once/stored-errors.js";
 import type { SendRules } from "./channel-delivery.js";

@@ -8,9 +8,10 @@ import {
   type Ticket,
   titleOf,
 } from "../../kernel/index.js";
-import type { OutputGate, Turn } from "../gate/output-gate.js";
+import type { OutputGate } from "../gate/output-gate.js";
 import type { Cursor, Rejection } from "../gate/section-forms.js";
 import type { SharedRules } from "../gate/section-values.js";
+import type { Turn } from "../gate/turn.js";
 import { KeyedMutex, runOnce } from "../once/run-once.js";
 import { interrupted, reviveError, storeError } from "../once/stored-errors.js";
 

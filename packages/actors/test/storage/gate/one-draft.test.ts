@@ -1,40 +1,37 @@
-import { AsyncResource } from "node:async_hooks";
-import { type ActorRef, DistributedActor, type DurableStorage, startTask, withOptions } from "@rollcall/cluster/actors";
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import {
+  type ActorRef,
+  DistributedActor,
+  type DurableStorage,
+  followList,
+  startTask,
+  withOptions,
+} from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../../support/misbehaving-world.js";
 import { Box, type Script, StoredWorld } from "../../support/stored-world.js";
 
-class Player extends Box.with("later") {
-  readonly #shop: Shop;
-
-  constructor(key: string, shop: StoredWorld) {
-    super(key, shop);
-    this.#shop = shop as Shop;
-  }
-
+class Player extends Box.with({ queries: ["moves"] }) {
   onTask(script: string): unknown {
     return this.run(Number(script));
   }
 
-  async *later(): AsyncGenerator<unknown> {
-    await this.#shop.sleep(200);
-    const coins = this.context.storage.get("coins");
-    await this.#shop.sleep(800);
-    yield coins;
+  async *moves(): AsyncGenerator<string> {
+    for await (const [, move] of followList(this.context.storage.list<string>("moves"))) yield move.toUpperCase();
   }
 }
 
 /** Other work begins at 200 ms, while a purchase has written and waits. The purchase ends at 500 ms. */
 class Shop extends StoredWorld {
+  readonly outside = AsyncLocalStorage.snapshot();
   player!: ActorRef<Player>;
   receiver!: (key: string) => ActorRef<Player>;
 
-  static async open(reentrant = false): Promise<Shop> {
+  static async open(): Promise<Shop> {
     const shop = new Shop();
     const system = await shop.start();
-    const players = entities(system).host("box", { actor: Player, store: shop.storeOf(system), reentrant }, shop);
+    const players = entities(system).host("box", { actor: Player, store: shop.storeOf(system) }, shop);
     Object.assign(shop, { player: players.get("ada"), receiver: (key: string) => players.get(key) });
     await shop.run(shop.player, (storage) => storage.set("coins", 100));
     return shop;
@@ -91,7 +88,7 @@ describe.for(KINDS)("beside a running method, a %s", (kind) => {
       storage.list("moves").append("left");
       storage.setAlarm("round", shop.now + 60_000);
       storage.send(shop.receiver("bob")).add();
-      await storage.flush();
+      await (kind === "task" ? storage.flush() : shop.sleep(100));
       flushed = shop.stored("ada");
     });
     await shop.buy("throws");
@@ -104,21 +101,6 @@ describe.for(KINDS)("beside a running method, a %s", (kind) => {
     expect(await shop.run(shop.player, (storage) => storage.lists())).toEqual(["moves"]);
     await shop.buy("returns");
     expect([shop.stored("ada"), shop.stored("shop")]).toEqual([{ coins: 90, tick: 1, order: 1 }, { count: 1 }]);
-  });
-
-  it("that has read an undone write stores and sends nothing more", async () => {
-    await using shop = await Shop.open();
-    const outcomes: unknown[] = [];
-    await shop.begin(kind, async (storage) => {
-      const coins = storage.get<number>("coins");
-      await shop.sleep(800);
-      storage.set(`saw ${coins}`, true);
-      outcomes.push(await storage.flush().catch(codeOf), await shop.receiver("bob").add(coins).catch(codeOf));
-    });
-    await shop.buy("throws");
-    expect(outcomes).toEqual(["NOT_CONFIRMED", "NOT_CONFIRMED", ...(kind === "task" ? [undefined, 100] : [])]);
-    expect(shop.stored("ada")).toEqual({ coins: 100, ...(kind === "task" && { "saw 100": true }) });
-    expect(shop.warnings("was undone")).toMatchObject([{ item: 'the value "coins"' }]);
   });
 });
 
@@ -159,57 +141,90 @@ it.for([
   },
 );
 
-it.for(["interval", "loop"])("after an undone read, the next tick goes on: %s", async (kind) => {
-  await using shop = await Shop.open();
-  await shop.run(shop.player, (storage) => {
-    const tick = async () => {
-      const coins = storage.get("coins");
+describe("a method that throws after other code has read its write", () => {
+  /** Reads its own write in a callback that has no context. */
+  const throwing =
+    (shop: Shop): Script =>
+    (storage) => {
+      storage.set("coins", 0);
+      shop.outside(() => storage.get("coins"));
+      throw new Error("sold out");
+    };
+
+  it("restarts the instance without its fields, and all calls get their own outcomes", async () => {
+    await using shop = await Shop.open();
+    const hooks: string[] = [];
+    shop.onPassivate = () => hooks.push("onPassivate");
+    shop.onStop = () => hooks.push("onStop");
+    const calls = [shop.player.add(), shop.call(shop.player, throwing(shop)).catch(String), shop.player.add()];
+    expect(await shop.outcome(Promise.all(calls))).toEqual([1, expect.stringContaining("sold out"), 2]);
+    expect([shop.starts, hooks, shop.stored("ada")]).toEqual([["ada", "ada"], ["onStop"], { coins: 100, count: 2 }]);
+    expect(shop.warnings("restarts from the store")).toMatchObject([{ method: "run", item: 'the value "coins"' }]);
+    expect(shop.warnings("commit")).toEqual([]);
+  });
+
+  it("rejects its send once", async () => {
+    await using shop = await Shop.open();
+    const errors: string[] = [];
+    shop.onSendFailed = (_, { error }) => errors.push(String(error));
+    await shop.run(shop.receiver("bob"), (storage) => storage.send(shop.player).run(shop.script(throwing(shop))));
+    await shop.clock.advance(10_000);
+    expect(errors).toEqual([expect.stringContaining("sold out")]);
+  });
+
+  it("counts as one attempt of an alarm", async () => {
+    await using shop = await Shop.open();
+    const attempts: number[] = [];
+    shop.onAlarm = (storage, _name, _key, { attempt }) =>
+      attempts.push(attempt) < 3 && throwing(shop)(storage, undefined as never);
+    await shop.run(shop.player, (storage) => storage.setAlarm("ship", shop.now));
+    await shop.clock.advance(10_000);
+    expect([attempts, shop.starts.length]).toEqual([[1, 2, 3], 3]);
+  });
+
+  it("fails a start with its own error", async () => {
+    await using shop = await Shop.open();
+    shop.onActivate = throwing(shop);
+    expect(await shop.outcome(shop.receiver("bob").add().catch(String))).toContain("sold out");
+  });
+
+  it.for(KINDS)("lets the loop of a %s end, and stores none of its writes", async (kind) => {
+    await using shop = await Shop.open();
+    let rounds = 0;
+    await shop.begin(kind, async (storage) => {
+      if (storage.get("coins") === 100) return;
       await shop.sleep(800);
-      storage.set(`saw ${coins}`, true);
-    };
-    const loop = async () => {
-      await shop.sleep(200);
-      await tick();
-      await tick();
-    };
-    const bound = AsyncResource.bind(tick);
-    if (kind === "loop") void loop();
-    else for (const ms of [200, 700]) shop.clock.schedule(ms, bound);
+      while (storage.get("done") === undefined && ++rounds < 100) storage.set("done", true);
+    });
+    await shop.buy("throws");
+    expect([rounds, shop.stored("ada")]).toEqual([1, { coins: 100 }]);
   });
-  await shop.buy("throws");
-  expect(shop.stored("ada")).toEqual({ coins: 100, "saw 100": true });
 });
 
-it.for(KINDS)("a loop of a %s does not spin on writes that are dropped", async (kind) => {
+it("a call with an idempotency key whose write was ignored fails, and can be repeated", async () => {
   await using shop = await Shop.open();
-  let rounds = 0;
-  await shop.begin(kind, async (storage) => {
-    storage.get("coins");
-    await shop.sleep(800);
-    while (storage.get("done") === undefined && ++rounds < 100) storage.set("done", true);
+  let inContext = shop.outside;
+  await shop.begin("task", () => {
+    inContext = AsyncLocalStorage.snapshot();
+    return shop.sleep(1_000);
   });
-  await shop.buy("throws");
-  expect(rounds).toBe(kind === "task" ? 3 : 2);
+  await shop.clock.advance(300);
+  await shop.run(shop.player, (storage) => storage.clear());
+  const script = shop.script((storage) => inContext(() => storage.set("coins", 5)));
+  const call = () => shop.outcome(withOptions(shop.player, { idempotencyKey: "gift", timeoutMs: 500 }).run(script));
+  expect(await call()).toBe("NOT_CONFIRMED");
+  inContext = shop.outside;
+  expect([await call(), shop.stored("ada")]).toEqual([undefined, { coins: 5 }]);
 });
 
-it("a stream that has read an undone write fails", async () => {
+it("a query that maps the entries of a list yields them beside a slow method", async () => {
   await using shop = await Shop.open();
-  const values = shop.player.later()[Symbol.asyncIterator]().next().catch(codeOf);
-  await shop.clock.advance(50);
-  await shop.buy("throws");
-  expect(await shop.outcome(values)).toBe("NOT_CONFIRMED");
-});
-
-it("a reentrant method that reads a draft commits it", async () => {
-  await using shop = await Shop.open(true);
-  const read = shop.call(shop.player, async (storage) => {
-    await shop.sleep(200);
-    const coins = storage.get("coins");
-    await shop.sleep(800);
-    return coins;
-  });
-  await shop.buy("throws");
-  expect([await read, shop.stored("ada")?.coins]).toEqual([90, 90]);
+  await shop.begin("task", (storage) => storage.list("moves").append("left"));
+  const moves = shop.player.moves()[Symbol.asyncIterator]();
+  const first = moves.next().then(({ value }) => [value, shop.stored("ada")]);
+  await shop.buy("returns");
+  expect(await first).toEqual(["LEFT", { coins: 100 }]);
+  await shop.outcome(Promise.resolve(moves.return?.()));
 });
 
 it("a query that refills a cached field during a commit loses no write", async () => {
