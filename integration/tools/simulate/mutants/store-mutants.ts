@@ -94,7 +94,7 @@ const FAULTS: readonly Mutant[] = [
     invariant: GUARANTEES.undoneRead,
     fault: "a task or a timer goes on after it has read a write that was undone",
     file: `${STORAGE}/gate/one-draft.ts`,
-    edits: [["this.#taint(call, touched);", "return;"]],
+    edits: [["touched === undefined || gate.queue === undefined", "true"]],
   },
   {
     invariant: GUARANTEES.durable,

@@ -38,4 +38,6 @@ export interface HostedActor {
   readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
+  /** @internal */
+  abandon(): void;
 }

@@ -226,7 +226,10 @@ export class TypeStorage implements StoredType {
       // The last commit of the instance may have stored an alarm.
       this.alarms.doubt();
     }
-    this.#group.slots[shard]?.residents.get(name)?.passivate();
+    const actor = this.#group.slots[shard]?.residents.get(name);
+    actor?.passivate();
+    // Limit the wait for the calls of a reentrant actor. They may wait for a further call, which it no longer takes.
+    if (cell.concurrentCalls.length > 0) this.#group.later(this.#group.hookTimeoutMs, () => actor?.abandon());
     // Stop the cell, too: a cell that was draining must not handle the calls that wait.
     detached(() => void cell.stop());
   }

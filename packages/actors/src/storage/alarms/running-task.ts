@@ -104,7 +104,9 @@ export class RunningTask implements TaskInProgress {
     if (instance.failure !== undefined || (wasAborted && instance.cell.isStopping))
       instance.attempts.excuse(this.#begun, takenBack);
     if (instance.failure !== undefined) return "aborted";
-    if (wasAborted) this.#store(Object.assign(alarm, takenBack));
+    // Count a restart as a failed attempt, because the task may cause it each time.
+    if (instance.draft.taint !== undefined && this.hasBegun) instance.attempts.fail(this.#begun);
+    else if (wasAborted) this.#store(Object.assign(alarm, takenBack));
     else if (thrown !== undefined) {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);

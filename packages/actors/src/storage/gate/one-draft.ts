@@ -96,7 +96,7 @@ export class OneDraft {
     const [gate, work] = [this.#gate, this.work()];
     const call = work?.isOver === false ? work : undefined;
     if (work !== undefined) work.usedPeriod = gate.period;
-    if (work?.access !== undefined && !this.#admits(work.access)) return;
+    if (work?.access !== undefined && !this.#admits(work, work.access)) return;
     if (this.taint !== undefined) {
       // Write a draft that is never sealed. An error would end the process in a timer, and a loop that waits for its own
       // write has to end.
@@ -173,7 +173,9 @@ export class OneDraft {
     gate.refuseDrafted(() => new Refusal("NOT_CONFIRMED", why));
     this.ended(this.end && new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
     // An actor without a store keeps running, because its fields are its only state.
-    if (touched !== undefined && gate.queue !== undefined && gate.failure === undefined) this.#taint(call, touched);
+    if (touched === undefined || gate.queue === undefined) return;
+    gate.warn(WARNINGS.tainted, describeItem(touched));
+    this.#taint(call, `a method has thrown after other code had read its change of ${describeItem(touched)}`);
   }
 
   /** The draft is sealed. @param failure set if it is lost instead */
@@ -185,21 +187,29 @@ export class OneDraft {
     this.end &&= undefined;
   }
 
-  #taint(by: Turn, touched: Item): void {
-    const [actor, item] = [this.#gate.name, describeItem(touched)];
-    const message = `${titleOf(actor)} restarts, because a method has thrown after other code had read its change of ${item}.`;
-    this.taint = { by, failure: new Refusal("NOT_CONFIRMED", message, { actor }) };
-    this.#gate.warn(WARNINGS.tainted, item);
+  #taint(by: Turn, why: string): void {
+    const { failure, name: actor } = this.#gate;
+    if (failure !== undefined || this.taint !== undefined) return;
+    this.taint = {
+      by,
+      failure: new Refusal("NOT_CONFIRMED", `${titleOf(actor)} restarts, because ${why}.`, { actor }),
+    };
+    this.#gate.openDraft(false);
     this.#gate.restart();
   }
 
   /** Whether a write of a task counts. @throws ActorError `NOT_CONFIRMED` if the task was given up */
-  #admits(access: RunAccess): boolean {
+  #admits(work: Turn, access: RunAccess): boolean {
     const { hasEnded, name } = this.#gate;
     if (access.isGivenUp && !hasEnded)
       throw new Refusal("NOT_CONFIRMED", `A task of ${titleOf(name)} has ignored its signal, and can no longer write.`);
     if (this.clears?.admits(access, name) !== false) return true;
     this.#gate.warn(WARNINGS.cleared, describeItem(["storage"]));
+    // Restart if a timer or a listener of the run has failed a call. It would go on failing calls for ever.
+    if (work.running !== "task" && this.clears.hasFailedCall) {
+      this.undo(this.author);
+      this.#taint(work, "a timer or listener of a task writes after the storage was cleared");
+    }
     return false;
   }
 

@@ -13,6 +13,10 @@ import type { Sections } from "./sections.js";
 import type { RunAccess, TaskPatience } from "./task-writes.js";
 import { type Output, Turn } from "./turn.js";
 
+declare module "./turn.js" {
+  interface TurnGate extends OutputGate {}
+}
+
 interface WriteInFlight {
   readonly outputs: Output[];
   readonly hasAlarms: boolean;

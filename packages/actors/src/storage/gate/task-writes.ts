@@ -34,6 +34,11 @@ export class Clears {
   /** The calls in progress, with the attempts before their start. */
   readonly #calls = new Map<LaterCall, number>();
 
+  /** Whether an ignored write has failed a call in progress. */
+  get hasFailedCall(): boolean {
+    return [...this.#calls.keys()].some(({ failure }) => failure !== undefined);
+  }
+
   began(call: LaterCall): void {
     if (this.#attempts === 0) return;
     this.#calls.set(call, this.#attempts);

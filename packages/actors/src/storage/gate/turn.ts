@@ -23,28 +23,15 @@ export interface Taint {
   readonly failure: Refusal;
 }
 
-/** See `OutputGate`. */
+/** `OutputGate`, which adds its members here. The released types of both classes refer to each other. */
 export interface TurnGate {
-  readonly hasEnded: boolean;
-  /** @internal */
-  readonly draft: { readonly taint: Taint | undefined; mark(call: Turn): void };
-  /** @internal */
-  readonly period: number;
-  /** @internal */
-  readonly hasLostWrite: boolean | undefined;
-  isOpen(): boolean;
-  hold(output: Output, turn?: Turn): void;
-  undo(turn?: Turn): void;
-  /** @internal */
-  sealDraft(): void;
-  /** @internal */
-  handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown;
+  readonly name: string;
 }
 
 const NO_END: CallEnd = { succeed() {}, fail() {} };
 
 /** One call or hook, whose writes are the draft. Or other work of the actor, such as a task or a timer: see `one-draft.ts`. */
-export class Turn<Gate extends TurnGate = TurnGate> implements CallEnd, Output, OutputScope {
+export class Turn implements CallEnd, Output, OutputScope {
   isOver: boolean;
   /** Whether the call has read the storage after its actor had stopped. */
   isStale = false;
@@ -57,7 +44,7 @@ export class Turn<Gate extends TurnGate = TurnGate> implements CallEnd, Output, 
   declare onEnd: (() => void) | undefined;
   /** @internal Set for the run of a task, and for the callbacks that the run has started. */
   declare access: RunAccess | undefined;
-  readonly gate: Gate;
+  readonly gate: TurnGate;
   readonly #end: CallEnd;
   /** The result, while it waits. */
   #held: unknown;
@@ -66,7 +53,7 @@ export class Turn<Gate extends TurnGate = TurnGate> implements CallEnd, Output, 
   #onEarlyCommit: ((hasWritten: boolean) => void) | undefined;
 
   /** @param end undefined for the callback of a timer, which is no call */
-  constructor(gate: Gate, end: CallEnd | undefined) {
+  constructor(gate: TurnGate, end: CallEnd | undefined) {
     this.gate = gate;
     this.isOver = end === undefined;
     this.#end = end ?? NO_END;

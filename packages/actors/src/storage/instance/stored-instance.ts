@@ -289,7 +289,7 @@ export class StoredInstance extends OutputGate implements CellStorage {
     this.#type.ended(this);
   }
 
-  begin(end: CallEnd): Turn<OutputGate> | null {
+  begin(end: CallEnd): Turn | null {
     if (this.permit.isOverdue && this.permit.state() === "lost") return this.#refuseUnowned(end);
     if (this.#refusesCongested(end)) return null;
     const turn = new Turn(this, end);

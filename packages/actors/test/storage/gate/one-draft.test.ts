@@ -28,10 +28,10 @@ class Shop extends StoredWorld {
   player!: ActorRef<Player>;
   receiver!: (key: string) => ActorRef<Player>;
 
-  static async open(): Promise<Shop> {
+  static async open(reentrant = false): Promise<Shop> {
     const shop = new Shop();
     const system = await shop.start();
-    const players = entities(system).host("box", { actor: Player, store: shop.storeOf(system) }, shop);
+    const players = entities(system).host("box", { actor: Player, store: shop.storeOf(system), reentrant }, shop);
     Object.assign(shop, { player: players.get("ada"), receiver: (key: string) => players.get(key) });
     await shop.run(shop.player, (storage) => storage.set("coins", 100));
     return shop;
@@ -182,6 +182,22 @@ describe("a method that throws after other code has read its write", () => {
     expect([attempts, shop.starts.length]).toEqual([[1, 2, 3], 3]);
   });
 
+  it("makes a task that calls it back off", async () => {
+    await using shop = await Shop.open();
+    await shop.begin("task", () => shop.call(shop.player, throwing(shop)).catch(String));
+    await shop.clock.advance(60_000);
+    expect(shop.starts.length).toBeGreaterThan(3);
+    expect(shop.starts.length).toBeLessThan(10);
+  });
+
+  it("waits for the long poll of a reentrant actor only for hookTimeoutMs", async () => {
+    await using shop = await Shop.open(true);
+    void shop.call(shop.player, () => new Promise(() => {})).catch(String);
+    await shop.run(shop.player, throwing(shop));
+    await shop.clock.advance(60_000);
+    expect(await shop.outcome(shop.player.add())).toBe(1);
+  });
+
   it("fails a start with its own error", async () => {
     await using shop = await Shop.open();
     shop.onActivate = throwing(shop);
@@ -215,6 +231,19 @@ it("a call with an idempotency key whose write was ignored fails, and can be rep
   expect(await call()).toBe("NOT_CONFIRMED");
   inContext = shop.outside;
   expect([await call(), shop.stored("ada")]).toEqual([undefined, { coins: 5 }]);
+});
+
+it("the timer of a task that writes after clear() fails only one call", async () => {
+  await using shop = await Shop.open();
+  const beat: Script = (storage, context) => {
+    storage.set("beat", shop.now);
+    if (shop.starts.length === 1) context.clock.schedule(100, () => beat(storage, context));
+  };
+  await shop.begin("task", beat);
+  await shop.clock.advance(300);
+  await shop.run(shop.player, (storage) => storage.clear());
+  const call = () => shop.run(shop.player, (storage) => shop.sleep(300).then(() => storage.set("coins", 5)));
+  expect([await call(), await call(), shop.stored("ada")]).toEqual(["NOT_CONFIRMED", undefined, { coins: 5 }]);
 });
 
 it("a query that maps the entries of a list yields them beside a slow method", async () => {
