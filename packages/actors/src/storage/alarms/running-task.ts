@@ -6,6 +6,9 @@ import type { RunAccess, TaskInProgress } from "../gate/task-writes.js";
 import type { NamedAlarm } from "./alarm-attempts.js";
 import type { AlarmedInstance } from "./alarmed-type.js";
 
+/** A restart of the instance counts as a failed attempt in this first part of a run, in milliseconds. */
+const YOUNG_MS = 10_000;
+
 export interface TaskHook {
   onTask?(name: string, run: TaskRun): unknown;
 }
@@ -104,8 +107,9 @@ export class RunningTask implements TaskInProgress {
     if (instance.failure !== undefined || (wasAborted && instance.cell.isStopping))
       instance.attempts.excuse(this.#begun, takenBack);
     if (instance.failure !== undefined) return "aborted";
-    // Count a restart as a failed attempt, because the task may cause it each time.
-    if (instance.draft.taint !== undefined && this.hasBegun) instance.attempts.fail(this.#begun);
+    // Back off after an early restart, because the task may cause it each time.
+    if (instance.draft.taint !== undefined && this.hasBegun && this.runningMs < YOUNG_MS)
+      instance.attempts.fail(this.#begun);
     else if (wasAborted) this.#store(Object.assign(alarm, takenBack));
     else if (thrown !== undefined) {
       onFailure(thrown.error);

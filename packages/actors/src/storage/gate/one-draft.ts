@@ -173,7 +173,7 @@ export class OneDraft {
     gate.refuseDrafted(() => new Refusal("NOT_CONFIRMED", why));
     this.ended(this.end && new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
     // An actor without a store keeps running, because its fields are its only state.
-    if (touched === undefined || gate.queue === undefined) return;
+    if (touched === undefined || gate.queue === undefined || this.taint !== undefined) return;
     gate.warn(WARNINGS.tainted, describeItem(touched));
     this.#taint(call, `a method has thrown after other code had read its change of ${describeItem(touched)}`);
   }
@@ -207,8 +207,9 @@ export class OneDraft {
     this.#gate.warn(WARNINGS.cleared, describeItem(["storage"]));
     // Restart if a timer or a listener of the run has failed a call. It would go on failing calls for ever.
     if (work.running !== "task" && this.clears.hasFailedCall) {
-      this.undo(this.author);
+      // Taint first, so that the author of the draft fails too.
       this.#taint(work, "a timer or listener of a task writes after the storage was cleared");
+      this.undo(this.author);
     }
     return false;
   }

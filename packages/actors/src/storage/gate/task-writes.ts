@@ -13,6 +13,8 @@ export interface RunAccess {
   clears?: number;
   /** Set once a write was dropped. Nothing may leave the run afterwards, even if the `clear()` is undone. */
   failure?: Error;
+  /** The number of the `clear()` that has caused the failure. */
+  failedBy?: number;
 }
 
 /** See `Turn`. */
@@ -31,8 +33,8 @@ export class Clears {
   /** How often `clear()` was called since the first task began. */
   #attempts = 0;
   #beforeDraft: number | undefined;
-  /** The calls in progress, with the attempts before their start. */
-  readonly #calls = new Map<LaterCall, number>();
+  /** The calls in progress, with both numbers at their start. */
+  readonly #calls = new Map<LaterCall, readonly [count: number, attempts: number]>();
 
   /** Whether an ignored write has failed a call in progress. */
   get hasFailedCall(): boolean {
@@ -41,7 +43,7 @@ export class Clears {
 
   began(call: LaterCall): void {
     if (this.#attempts === 0) return;
-    this.#calls.set(call, this.#attempts);
+    this.#calls.set(call, [this.count, this.#attempts]);
     call.onEnd = () => this.#calls.delete(call);
   }
 
@@ -65,8 +67,10 @@ export class Clears {
     if (access.clears === this.count && access.failure === undefined) return true;
     const what = `A task of ${titleOf(actor)} began before the storage was cleared`;
     access.failure ??= new Refusal("NOT_CONFIRMED", `${what}, and can no longer write.`);
-    for (const [call, count] of this.#calls) {
-      if (count === access.clears) continue;
+    access.failedBy ??= this.count;
+    for (const [call, [count, attempts]] of this.#calls) {
+      // Spare a call that began while the run could still write, such as the call that clears.
+      if (count === access.clears && attempts < access.failedBy) continue;
       const advice =
         "Check the task's signal before it writes, and pass the jobs of a queue through AsyncResource.bind";
       const message = `${what}, so a write in its context was ignored. That write may belong to this call. ${advice}.`;

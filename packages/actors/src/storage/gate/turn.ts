@@ -48,6 +48,8 @@ export class Turn implements CallEnd, Output, OutputScope {
   readonly #end: CallEnd;
   /** The result, while it waits. */
   #held: unknown;
+  /** The {@link usedPeriod} of a call whose result waits. It counts again only if the result is refused. */
+  #heldPeriod = -1;
   #hasWritten = false;
   #hasCommitted = false;
   #onEarlyCommit: ((hasWritten: boolean) => void) | undefined;
@@ -132,6 +134,8 @@ export class Turn implements CallEnd, Output, OutputScope {
       this.fail(error);
       return;
     }
+    this.#heldPeriod = this.usedPeriod;
+    this.usedPeriod = -1;
     this.gate.hold(this);
   }
 
@@ -152,6 +156,7 @@ export class Turn implements CallEnd, Output, OutputScope {
   }
 
   refuse(error: unknown): void {
+    this.usedPeriod = Math.max(this.usedPeriod, this.#heldPeriod);
     this.#end.fail(error);
   }
 

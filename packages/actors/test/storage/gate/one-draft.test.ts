@@ -1,10 +1,12 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { once } from "node:events";
 import {
   type ActorRef,
   DistributedActor,
   type DurableStorage,
   followList,
   startTask,
+  type TaskRun,
   withOptions,
 } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
@@ -12,8 +14,12 @@ import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { Box, type Script, StoredWorld } from "../../support/stored-world.js";
 
+/** The signal of the latest run of a task. */
+let taskSignal: AbortSignal;
+
 class Player extends Box.with({ queries: ["moves"] }) {
-  onTask(script: string): unknown {
+  onTask(script: string, { signal }: TaskRun): unknown {
+    taskSignal = signal;
     return this.run(Number(script));
   }
 
@@ -190,6 +196,30 @@ describe("a method that throws after other code has read its write", () => {
     expect(shop.starts.length).toBeLessThan(10);
   });
 
+  it("costs a task that has run for long neither an attempt nor a pause", async () => {
+    await using shop = await Shop.open();
+    const begunAt: number[] = [];
+    await shop.begin("task", () => begunAt.push(shop.now) && once(taskSignal, "abort"));
+    for (let restarts = 1; restarts < 8; restarts++) {
+      await shop.clock.advance(20_000);
+      await shop.run(shop.player, throwing(shop));
+      await shop.clock.advance(3_000);
+      expect(begunAt).toHaveLength(restarts + 1);
+    }
+  });
+
+  it("lets a timer that an earlier call has set for other code go on calling", async () => {
+    await using shop = await Shop.open();
+    let inContext = shop.outside;
+    const opening = shop.call(shop.player, (storage) => {
+      storage.set("coins", 50);
+      inContext = AsyncLocalStorage.snapshot();
+    });
+    await shop.outcome(Promise.all([opening, shop.call(shop.player, throwing(shop)).catch(String)]));
+    await shop.clock.advance(1_000);
+    expect(await shop.outcome(inContext(() => shop.receiver("bob").add()))).toBe(1);
+  });
+
   it("waits for the long poll of a reentrant actor only for hookTimeoutMs", async () => {
     await using shop = await Shop.open(true);
     void shop.call(shop.player, () => new Promise(() => {})).catch(String);
@@ -244,6 +274,40 @@ it("the timer of a task that writes after clear() fails only one call", async ()
   await shop.run(shop.player, (storage) => storage.clear());
   const call = () => shop.run(shop.player, (storage) => shop.sleep(300).then(() => storage.set("coins", 5)));
   expect([await call(), await call(), shop.stored("ada")]).toEqual(["NOT_CONFIRMED", undefined, { coins: 5 }]);
+});
+
+it("a reentrant call fails if the timer of a cleared task has cost it its writes", async () => {
+  await using shop = await Shop.open(true);
+  await shop.begin("task", (storage, { clock }) => void clock.schedule(2_000, () => storage.set("status", "idle")));
+  await shop.clock.advance(1_000);
+  const saving = shop.call(shop.player, async (storage) => {
+    await shop.sleep(500);
+    storage.set("status", "saved");
+    await shop.sleep(1_000);
+  });
+  const others = [(storage: DurableStorage) => storage.clear(), () => shop.sleep(2_000)].map((script) =>
+    shop.call(shop.player, script).catch(String),
+  );
+  expect([await shop.outcome(saving), shop.stored("ada")?.status]).toEqual(["NOT_CONFIRMED", undefined]);
+  await shop.outcome(Promise.all(others));
+});
+
+it("clear() succeeds after a clear() that was undone, although the task writes when it is aborted", async () => {
+  await using shop = await Shop.open();
+  await shop.begin("task", async (storage) => {
+    await once(taskSignal, "abort");
+    storage.set("outcome", "cancelled");
+  });
+  const reset = (fails: boolean) =>
+    shop.run(shop.player, async (storage) => {
+      storage.clear();
+      await shop.sleep(100);
+      if (fails) throw new Error("no reset");
+    });
+  await shop.clock.advance(1_000);
+  await reset(true);
+  await shop.clock.advance(40_000);
+  expect([await reset(false), shop.stored("ada")?.coins]).toEqual([undefined, undefined]);
 });
 
 it("a query that maps the entries of a list yields them beside a slow method", async () => {
