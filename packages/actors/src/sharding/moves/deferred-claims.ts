@@ -1,5 +1,6 @@
 import type { ActorServices } from "../../kernel/index.js";
 import type { ClaimMessage } from "../grants/claim.js";
+import { willLeave } from "../hosts/host-tags.js";
 
 interface ClaimedShard {
   readonly residents: ReadonlyMap<string, { readonly holdsState: boolean }>;
@@ -13,9 +14,9 @@ interface LeavingGroup {
 }
 
 /**
- * Lets a leaving node give up its shards of a stored type for one claim, at its own pace. The next owner has nothing to
- * fetch or start for these shards, so a claim for each one would only add messages. It still claims a single shard when
- * a call waits for that shard.
+ * Lets a node that shuts down give up its shards of a stored type for one claim, at its own pace. The next owner has
+ * nothing to fetch or start for these shards, so a claim for each one would only add messages. It still claims a single
+ * shard when a call waits for that shard.
  */
 export class DeferredClaims {
   readonly #group: LeavingGroup;
@@ -27,8 +28,9 @@ export class DeferredClaims {
 
   /** @returns the shards for which the group has to handle the claim now */
   take(from: string, claim: ClaimMessage, numbers: readonly number[]): readonly number[] {
-    const { member, self } = this.#group.services.node;
-    if (claim.active || member(self.id)?.status !== "leaving") return numbers;
+    const { services } = this.#group;
+    const { member, self } = services.node;
+    if (claim.active || !(member(self.id)?.status === "leaving" || willLeave(services, self.id))) return numbers;
     const single = [from, { ...claim, slots: undefined }] as const;
     const others: number[] = [];
     for (const number of numbers) {

@@ -1,0 +1,52 @@
+import type { ClusterSystem } from "@rollcall/cluster";
+import { DistributedActor, startTask, type TaskRun } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
+import { entities } from "@rollcall/entities";
+import { expect, it } from "vitest";
+import { leaveWithin, signal } from "../../../cluster/test/sides/leave-within.js";
+import { codeOf, countingFrom, MisbehavingWorld } from "../support/misbehaving-world.js";
+
+const KEYS = Array.from({ length: 50 }, (_, at) => `key ${at}`);
+
+class Import extends DistributedActor.with("start") {
+  start(): void {
+    startTask(this.context.storage, "import");
+  }
+
+  onTask(_name: string, { signal }: TaskRun): Promise<void> {
+    return sleep(this.context.clock, 60_000, signal);
+  }
+}
+
+it("a task that delays the leave costs the entities of other types no state", async () => {
+  await using world = new MisbehavingWorld();
+  const [staying, leaving] = [await world.add(), await world.add()];
+  const imports = entities(leaving.system).host("import", { actor: Import, store: world.store.connect(world.clock) });
+  await world.outcome(Promise.all([imports.get("ada").start(), ...KEYS.map((key) => staying.tallies.get(key).add())]));
+  signal(leaving.system);
+  // The times of `gracefulShutdown` with its defaults.
+  const left = world.take(3_000).then(() => leaveWithin(leaving.system, 5_800));
+  const calls: Promise<number | string>[] = [];
+  for (const key of KEYS) {
+    calls.push(staying.tallies.get(key).add(3_000).catch(codeOf));
+    await world.clock.advance(150);
+  }
+  expect(new Set(await world.clock.settle(Promise.all(calls)))).toEqual(new Set([2]));
+  await world.clock.settle(left);
+  expect(await leaving.system.terminated).toEqual({ reason: "left" });
+});
+
+it.each([0, 30, 400])("entities keep serving if all hosts get their signals %d ms apart", async (gapMs) => {
+  await using world = new MisbehavingWorld();
+  const nodes = [await world.add(), await world.add(), await world.add()];
+  const callers = KEYS.map((key) => world.keepCalling((nodes[0] as (typeof nodes)[0]).tallies.get(key)));
+  for (const system of world.running.toReversed() as ClusterSystem[]) {
+    signal(system);
+    await world.clock.advance(gapMs);
+  }
+  await world.clock.advance(3_000);
+  for (const caller of callers) {
+    const outcomes = await caller.stop();
+    expect(outcomes).toEqual(countingFrom(1, outcomes));
+  }
+});
