@@ -39,7 +39,7 @@ interface RunningActors extends NonNullable<FramePort["running"]> {
   beginDraining?(): DrainingStreams;
   changed(change: ClusterChange): void;
   /** @param onProgress is called for each part of a state that is handed over */
-  leave(onProgress: () => void, deadline?: number, stepTimeoutMs?: number): Promise<void>;
+  leave(onProgress: () => void, deadline?: number, stepTimeoutMs?: number, latest?: number): Promise<void>;
   /** Missing in the runtime of an earlier release. */
   stalled?(): boolean;
   beforeLeaving?(deadline: number): Promise<void>;

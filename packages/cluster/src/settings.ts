@@ -159,7 +159,7 @@ export interface ClusterSettings extends MembershipSettings {
   };
   /** How a node leaves the cluster gracefully. */
   leave: {
-    /** Time limit for each step of a graceful leave. Default 2,000. */
+    /** Time limit for each step of a graceful leave. In `system.shutdown()`, the handover of entities gets five steps. Default 2,000. */
     stepTimeoutMs: number;
   };
   /** Subscriptions to the events of the cluster. */

@@ -13,7 +13,7 @@ export const RULES = Object.freeze({
   tellsLoss: "state: the log and terminated report each loss",
   polite: "waits: polite keys are not affected by misbehaving ones",
   moveEnds: "waits: a call that never ends delays a move for a limited time",
-  leaveEnds: "waits: a leave ends within 12 s",
+  leaveEnds: "waits: a leave ends within 16 s",
   noLoop: "waits: an entity that stops itself does not restart in a loop",
   givenUp: "waits: a call that was given up is not begun",
   notIdle: "streams: a stream keeps its entity from being idle",

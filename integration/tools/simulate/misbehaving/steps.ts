@@ -4,7 +4,7 @@ import type { MisbehavingNode, MisbehavingWorld } from "./misbehaving-world.ts";
 import { between, pick, type Step } from "./plan.ts";
 import { RULES } from "./rules.ts";
 
-const LEAVE_MS = 12_000;
+const LEAVE_MS = 16_000;
 const RECOVERY_MS = 120_000;
 const LINK_MS = 60_000;
 /** How long two clusters may overlap, in milliseconds. The losers of a partition need time to go down. */

@@ -94,6 +94,17 @@ export {
 export { callTitle, entityOf, titleOf, unescapeKey } from "./errors/actor-title.js";
 export { rejectWithCaller, withCaller } from "./errors/caller-stack.js";
 export type { ExtensionPort } from "./extensions/extension-messages.js";
+export {
+  claimsEnd,
+  DEFAULT_STEP_MS,
+  delaysEnd,
+  drainMoments,
+  type HandoverMoments,
+  handoverMoments,
+  lastCallsEnd,
+  stayEnds,
+  tasksEnd,
+} from "./extensions/leave-moments.js";
 export type { ActorCall } from "./interception/call-channels.js";
 export { type CallContext, CallerContext } from "./interception/call-context.js";
 export { type CallTally, tallied } from "./interception/call-tally.js";

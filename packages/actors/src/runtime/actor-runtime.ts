@@ -348,13 +348,15 @@ export class ActorRuntime extends ActorServices {
    *
    * @param onProgress see {@link progressed}. A system of the first release passes none
    * @param deadline when the node stops waiting, by its clock
+   * @param latest when it stops waiting although the actors make progress, if there is no deadline
    */
-  async leave(onProgress = () => {}, deadline = Infinity, stepTimeoutMs?: number): Promise<void> {
+  async leave(onProgress = () => {}, deadline = Infinity, stepTimeoutMs?: number, latest?: number): Promise<void> {
     if (this.#state !== "running") return;
     this.handover.endBy(deadline);
     this.drain = new Drain(
       { node: this.node, actors: this.#actors, handover: this.handover, onProgress },
       stepTimeoutMs,
+      latest,
     );
     await this.drain.handOver(this.hooks.leave(this.drain.progressed));
     if (this.#state === "running") this.#state = "leaving";

@@ -1,18 +1,11 @@
 import { DeadlineTimer } from "@rollcall/core";
+import { claimsEnd, delaysEnd } from "../kernel/index.js";
 import type { DelayedMoves } from "./moves/delayed-moves.js";
-import { LONGEST_STAY_MS } from "./moves/shard-drain.js";
 import type { Shard, ShardHost } from "./shard.js";
 import type { ShardTable } from "./shard-table.js";
 
 /** A node that leaves lets the next owners take its shards one after the other for so many times `claimRetryMs`. */
 const RETRIES_OF_LEAVING = 4;
-/** The same as a share of the time until a deadline. */
-const SHARE_OF_LEAVING = 0.15;
-/**
- * The share of the time until a deadline for which a leaving node serves shards that cannot move. Hooks have to begin
- * before `Drain` times them.
- */
-const SHARE_OF_STAYING = 0.3;
 
 interface LeavingGroup extends ShardHost {
   readonly table: ShardTable;
@@ -48,18 +41,17 @@ export class GroupLeave {
     const group = this.#group;
     const { services, table, type } = group;
     const { clock, self, singletons, turns } = services.node;
-    const stayMs = Math.min(LONGEST_STAY_MS, SHARE_OF_STAYING * (services.handover.deadline - clock.now()));
-    group.delays?.giveUpAt(Math.min(clock.now() + stayMs, services.shared.shardDrain.givesUpAt));
+    const part = { start: clock.now(), deadline: services.handover.deadline };
+    group.delays?.giveUpAt(Math.min(delaysEnd(part), services.shared.shardDrain.givesUpAt));
     // Hosts that will leave, too, claim nothing.
     if (type.mayKeep?.() === true && type.hasSuccessor?.() === false) this.#stopUnclaimed();
     type.choices();
     group.reviewSlots([...table.distinct].filter(({ move }) => move.owner === self.id));
     for (const { move } of table.distinct) move.check();
-    const shareMs = SHARE_OF_LEAVING * (services.handover.deadline - clock.now());
     const timer = new DeadlineTimer(clock, () =>
       services.shared.backgroundSteps.add(group, () => this.#stopUnclaimed()),
     );
-    const latest = clock.now() + Math.min(RETRIES_OF_LEAVING * singletons.claimRetryMs, shareMs);
+    const latest = Math.min(clock.now() + RETRIES_OF_LEAVING * singletons.claimRetryMs, claimsEnd(part));
     const awaitClaims = () => timer.ringAt(Math.min(clock.now() + singletons.claimRetryMs, latest));
     awaitClaims();
     await this.#untilIdle(awaitClaims);

@@ -253,24 +253,17 @@ export class ClusterSystem implements AsyncDisposable {
    *
    * `cluster.leave()` and the end of an `await using` block do the same. Leaving usually takes a fraction of a second.
    *
-   * The node first waits 2 s for its tasks. While a member is silent, the node then keeps serving its singletons and
-   * entities: for up to 8 s with a backend, and 20 s with the default strategy or a strategy that keeps one side. It
-   * does not stay if it is cut off and has stopped its instances, or if no other host is up.
+   * The node takes these steps. The times of steps 3 and 4 apply to the default `settings.leave.stepTimeoutMs`.
    *
-   * The further limits follow `settings.leave.stepTimeoutMs`. With the default, these steps take up to 12 s if no other
-   * node responds:
-   *
-   * - A call or a hook of a singleton or an entity gets 6 s. Then its state is lost, and the call fails with
-   *   `NODE_DOWN`. One that begins during the leave, such as `onPassivate` after a slow call, gets at least 4 s.
-   *   `onPassivate`, `onStop` and the end of a worker's `run` count as one hook.
-   * - The other keys of a slow entity's shard handle calls for about 7 s. Then the calls of other nodes wait for the
-   *   next owner. If an entity of that shard was given up, the others get 4 s from then on to stop. Neither time ends
-   *   within 2 s after a slow entity of the node has stopped.
-   * - If all members are busy or unreachable, states wait for 8 s. Then they are lost.
-   * - An `onLeave` hook gets 2 s.
-   * - Other actors get 2 s for their mailboxes and `onStop`. Calls that have not begun then fail with `SHUT_DOWN`.
-   *   Running calls fail with `NODE_DOWN`, but get 2 s more if calls were refused.
-   * - A handover that makes progress gets 120 s, or as long as `hookTimeoutMs` or a job's `stopWithinMs` needs.
+   * 1. It waits up to 2 s for its tasks.
+   * 2. If a member is silent, no key can move, so the node keeps serving its keys: for up to 8 s with a backend, and
+   *    otherwise for up to 20 s.
+   * 3. It hands its singletons and entities over. An actor that still works after 10 s loses its state, and its call
+   *    fails with `NODE_DOWN`. Whenever a call, a hook or a move ends, at least 4 s remain. The step ends after 120 s,
+   *    unless `hookTimeoutMs` or a job's `stopWithinMs` needs more. States wait 8 s for a member that takes them, and
+   *    an `onLeave` hook gets 2 s.
+   * 4. Other actors get 2 s for their mailboxes and `onStop`. Then waiting calls fail with `SHUT_DOWN`. Running calls
+   *    fail with `NODE_DOWN`, but get 2 s more if calls were waiting.
    */
   shutdown(): Promise<void> {
     return this.#node.shutdown();

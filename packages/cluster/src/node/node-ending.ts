@@ -121,7 +121,8 @@ export class NodeEnding {
     sharedAddress.stop();
     await actors.running?.untilMovable?.(actorsEndAt);
     if (actorsEndAt < Infinity) await actors.running?.beforeLeaving?.(actorsEndAt);
-    const leaveActors = async (onProgress: () => void) => actors.running?.leave(onProgress, actorsEndAt, stepTimeoutMs);
+    const leaveActors = async (onProgress: () => void, latest: number) =>
+      actors.running?.leave(onProgress, actorsEndAt, stepTimeoutMs, latest);
     const onStall = () => actors.running?.stalled?.() ?? false;
     const windUp = () =>
       this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
@@ -161,7 +162,7 @@ export class NodeEnding {
   #bounded(
     waitedFor: string,
     withinMs: number,
-    work: (onProgress: () => void) => Promise<unknown>,
+    work: (onProgress: () => void, latest: number) => Promise<unknown>,
     onStall = () => false,
     deadline = Infinity,
   ): Promise<boolean> {
@@ -182,7 +183,7 @@ export class NodeEnding {
       const done = () => end(true);
       const onProgress = () => timer.ringAt(Math.min(this.#clock.now() + Math.max(1, withinMs), latest));
       onProgress();
-      work(onProgress).then(done, done);
+      work(onProgress, latest).then(done, done);
     });
   }
 }

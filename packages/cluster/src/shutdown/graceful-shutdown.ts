@@ -57,13 +57,13 @@ export interface GracefulShutdown extends AsyncDisposable {
  * The exit code is 1 if the node was downed or something was lost, and the log says what. Without a supervisor that
  * restarts the process, pass `restart`.
  *
- * The node leaves as in `system.shutdown()`, but the time that is left for leaving sets the limits:
+ * Entities begin to move at the signal. The node leaves as in `system.shutdown()`, but the time that is left for leaving sets the limits:
  *
  * - Tasks can finish first. The node keeps 40 % of the time for the handover, and at most 10 s. Aborted tasks do not
  *   change the exit code. With `settings.development`, the node does not wait for tasks.
  * - While a member is silent, the node stays for 60 % of the time, and at most 30 s.
- * - A call or a hook that hangs is given up after three quarters of the time, or after its `hookTimeoutMs`. That makes
- *   the exit code 1. So do a job that is cut, and an `onStop` or a function in the options that throws.
+ * - An actor that still works after nine tenths of the time, or after its `hookTimeoutMs`, is given up. That makes the
+ *   exit code 1. So do a job that is cut, and an `onStop` or a function in the options that throws.
  * - Each wait for the registry or for another node takes at most a fifth of the time.
  * - Requests that still run are cut when the time ends. Their calls fail once the node has ended.
  * - The last node first lets its calls end. If all nodes leave, `onPassivate` and `onStop` cannot call entities or

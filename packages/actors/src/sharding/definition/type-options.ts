@@ -18,8 +18,8 @@ export interface OwnershipLimits {
    * unless `onPassivate` has returned. `onStop` is called without waiting for a call or `onActivate`, so that it can
    * end them. The same limits apply when an idle entity is passivated.
    *
-   * A leaving node has its own limits. It waits 6 s for a hook, and 6 s or as long as `graceMs` allows for a call. It
-   * repeats an `onPassivate` that throws for 4 s.
+   * A leaving node may give the actor up earlier: see `gracefulShutdown` and `system.shutdown()`. It repeats an
+   * `onPassivate` that throws for at most 4 s.
    */
   readonly hookTimeoutMs?: number | undefined;
   /** How long a move waits for open streams, unless the node leaves. Default 60,000. */

@@ -1,16 +1,6 @@
 import { Waits } from "@rollcall/membership/internal";
-import type { ActorServices } from "../../kernel/index.js";
+import { type ActorServices, stayEnds } from "../../kernel/index.js";
 
-/** How long a node serves shards that it wants to give up and that cannot move, at most. In milliseconds. */
-export const LONGEST_STAY_MS = 30_000;
-/** The same as a share of the time until a deadline. The handover needs the rest. */
-const SHARE_OF_DEADLINE = 0.6;
-/**
- * How long the node stays if it has no deadline, in milliseconds. The platform may kill the process after 10 s or 30 s,
- * and its states with it. So the node stays only until waiting calls can outlast the rest of a downing, which is
- * shorter with a backend.
- */
-const WITHOUT_DEADLINE_MS = { backend: 8_000, other: 20_000 };
 /** How often the conditions are polled, in milliseconds. No event reports that the last other host has withdrawn. */
 const CHECK_MS = 500;
 
@@ -39,11 +29,9 @@ export class ShardDrain {
   /** Resolves when each condition has been true, or the time is up. */
   async ready(deadline: number): Promise<void> {
     const { backend, clock, logger } = this.#node;
-    const withinMs =
-      deadline === Infinity
-        ? WITHOUT_DEADLINE_MS[backend === undefined ? "other" : "backend"]
-        : Math.round(Math.min(LONGEST_STAY_MS, SHARE_OF_DEADLINE * (deadline - clock.now())));
-    this.givesUpAt = clock.now() + withinMs;
+    const start = clock.now();
+    this.givesUpAt = stayEnds({ start, deadline }, backend !== undefined);
+    const withinMs = Math.round(this.givesUpAt - start);
     const open = new Set(this.conditions);
     const isReady = () => {
       for (const condition of open) if (condition()) open.delete(condition);

@@ -104,8 +104,8 @@ describe("a node whose actors need longer than a step of leaving", () => {
     const { Counter, clock, leaving, staying } = world;
     const [stuck, plain] = [world.singleton("stuck"), world.plain()];
     await clock.settle(Promise.all([stuck.passivateIn(NEVER), leaving.singleton.host("sound", Counter).next()]));
-    const call = plain.next(7_000);
-    expect(await world.leave()).toBeLessThan(7_500);
+    const call = plain.next(11_000);
+    expect(await world.leave()).toBeLessThan(11_500);
     expect(await clock.settle(call)).toBe(1);
     expect(await clock.settle(staying.singleton.host("sound", Counter).next())).toBe(2);
     expect(world.problems).toMatchObject([

@@ -128,16 +128,16 @@ describe("a node that leaves", () => {
   });
 
   it.each([
-    { trouble: "hangs", habit: { passivateMs: NEVER }, isOwn: true, graceMs: Infinity },
-    { trouble: "throws", habit: { failures: NEVER }, isOwn: false, graceMs: 25_000 },
-  ])("keeps the states of slow neighbours of an onPassivate that $trouble", async ({ habit, isOwn, graceMs }) => {
+    { trouble: "hangs", habit: { passivateMs: NEVER }, graceMs: Infinity },
+    { trouble: "throws", habit: { failures: NEVER }, graceMs: 25_000 },
+  ])("keeps the states of slow neighbours of an onPassivate that $trouble", async ({ habit, graceMs }) => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
     world.habits.set(MISBEHAVING, habit);
     await world.outcome(staying.tallies.get(MISBEHAVING).add());
     const left = leaveWithin(leaving.system, graceMs);
     for (const key of neighbours(30, "slow")) {
-      void (isOwn ? leaving : staying).tallies.get(key).add(3_000).catch(codeOf);
+      void staying.tallies.get(key).add(3_000).catch(codeOf);
       await world.clock.advance(900);
     }
     await world.clock.settle(left);
@@ -180,92 +180,36 @@ describe("a node that leaves", () => {
   });
 
   it.each([
-    { queue: "of one shard", shards: [0], own: [] },
-    { queue: "that two shards share", shards: [0, 1], own: [] },
-    { queue: "in which it calls them again", shards: [0], own: neighbours(12, "slow") },
-    { queue: "in which it calls further keys", shards: [0], own: neighbours(12, "further") },
-  ])("keeps the states of a hanging key's neighbours in a queue $queue", async ({ shards, own }) => {
+    { queue: "of one shard", shards: [0] },
+    { queue: "that two shards share", shards: [0, 1] },
+  ])("keeps the states of a hanging key's neighbours in a queue $queue", async ({ shards }) => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
     const keys = (count: number, prefix: string) => shards.flatMap((shard) => neighbours(count, prefix, shard));
-    const caller = world.keepCalling(staying.tallies.get(POLITE));
-    let freeAt = 0;
-    const enqueue = ({ tallies }: typeof staying, key: string) => {
-      freeAt = Math.max(freeAt, world.clock.now()) + 700;
-      return withOptions(tallies.get(key), PATIENT)
-        .add(freeAt - world.clock.now())
-        .catch(codeOf);
-    };
     for (const key of keys(1, "hanging")) void staying.tallies.get(key).add(NEVER).catch(codeOf);
     await world.clock.advance(50);
     const left = leaving.system.shutdown();
     await world.clock.advance(5_500);
-    const calls = keys(30, "slow").map((key) => enqueue(staying, key));
-    await world.clock.advance(10_000);
-    for (const key of own) void enqueue(leaving, key);
-    await world.clock.settle(left);
+    const calls = keys(30, "slow").map((key, at) => withOptions(staying.tallies.get(key), PATIENT).add(700 * (at + 1)));
     expect(new Set(await world.clock.settle(Promise.all(calls)))).toEqual(new Set([1]));
+    await world.clock.settle(left);
     expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: shards.length });
-    // These are the calls of the 26 s in which the first shard's queue moves.
-    const outcomes = (await caller.stop()).slice(0, 260);
-    expect(outcomes).toEqual(countingFrom(1, outcomes));
-    // The next owner runs the calls that have waited for it.
-    await world.clock.advance(30_000);
   });
 
-  describe("in the last attempt", () => {
-    const queued = neighbours(20, "slow");
-
-    /** Leaves with a hanging key. Returns after 5.5 s, when 20 calls begin that end 700 ms apart. */
-    async function leaveWithQueue(world: MisbehavingWorld, firstMs: number) {
-      const [staying, leaving] = [await world.add(), await world.add()];
-      void staying.tallies.get(MISBEHAVING).add(NEVER).catch(codeOf);
-      await world.clock.advance(50);
-      const ended = leaving.system.shutdown().then(() => leaving.system.terminated);
-      await world.clock.advance(5_500);
-      for (const [at, key] of queued.entries())
-        void staying.tallies
-          .get(key)
-          .add(firstMs + 700 * at)
-          .catch(codeOf);
-      return { staying, leaving, ended };
-    }
-
-    it("gives a call 4 s although a queue has delayed the attempt", async () => {
-      await using world = new MisbehavingWorld();
-      const { staying, ended } = await leaveWithQueue(world, 700);
-      await world.clock.advance(13_800);
-      expect(await world.outcome(staying.tallies.get(POLITE).add(4_000))).toBe(1);
-      expect(await world.clock.settle(ended)).toEqual({ reason: "left", lostStates: 1 });
-    });
-
-    it("does not restart a slow entity for its own call", async () => {
-      await using world = new MisbehavingWorld();
-      const { leaving, ended } = await leaveWithQueue(world, 2_500);
-      await world.clock.advance(5_000);
-      const starts = world.starts.length;
-      const call = withOptions(leaving.tallies.get(queued[0] as string), PATIENT)
-        .add()
-        .catch(codeOf);
-      await world.clock.advance(5_000);
-      expect(world.starts).toHaveLength(starts);
-      await world.clock.settle(Promise.all([ended, call]));
-    });
-
-    it("waits for the entities that its own calls have added to the queue", async () => {
-      await using world = new MisbehavingWorld();
-      const { leaving, ended } = await leaveWithQueue(world, 2_500);
-      await world.clock.advance(5_000);
-      for (const [at, key] of neighbours(12, "further").entries())
-        void leaving.tallies
-          .get(key)
-          .add(11_500 + 700 * at)
-          .catch(codeOf);
-      expect(await world.clock.settle(ended)).toEqual({ reason: "left", lostStates: 1 });
-    });
+  it("waits for the entities that its own calls have started in the last attempt", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    void staying.tallies.get(MISBEHAVING).add(8_000).catch(codeOf);
+    await world.clock.advance(50);
+    const left = leaving.system.shutdown();
+    await world.clock.advance(7_000);
+    const own = neighbours(6, "own").map((key) => withOptions(leaving.tallies.get(key), PATIENT));
+    const calls = own.map((tally, at) => tally.add(2_000 * (at + 1)));
+    await world.clock.settle(Promise.all([left, ...calls]));
+    expect(await leaving.system.terminated).toEqual({ reason: "left" });
   });
 
-  it("lets onPassivate call a neighbour that was slow in the last attempt", async () => {
+  it("lets onPassivate call a neighbour in the last attempt", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];
     world.habits.set(THIRD, { reportsTo: leaving.tallies.get(POLITE) });
@@ -274,7 +218,6 @@ describe("a node that leaves", () => {
     const left = leaving.system.shutdown();
     await world.clock.advance(5_500);
     void staying.tallies.get(THIRD).add(4_000).catch(codeOf);
-    await world.clock.advance(1_400);
     void staying.tallies.get(POLITE).add(1_200).catch(codeOf);
     await world.clock.settle(left);
     world.habits.clear();

@@ -157,7 +157,7 @@ describe.each([
     const since = world.clock.now();
     await world.clock.settle(old.shutdown(), 120_000);
     expect(await world.call(young)).toBe("2 from new");
-    expect(world.clock.now() - since).toBeLessThan(7_000);
+    expect(world.clock.now() - since).toBeLessThan(11_000);
   });
 
   it("does not wait for a hanging onStop after the old process was killed", async () => {
