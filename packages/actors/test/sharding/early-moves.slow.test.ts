@@ -36,6 +36,31 @@ it("a task that delays the leave costs the entities of other types no state", as
   expect(await leaving.system.terminated).toEqual({ reason: "left" });
 });
 
+it("a state that is lost between the signal and the leave is counted", async () => {
+  await using world = new MisbehavingWorld({ hookTimeoutMs: 2_000 });
+  const [staying, leaving] = [await world.add(), await world.add()];
+  await world.outcome(staying.tallies.get("ada").add());
+  world.usual = { failures: Infinity };
+  signal(leaving.system);
+  await world.clock.advance(9_000);
+  await world.clock.settle(leaveWithin(leaving.system, 17_000));
+  expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
+});
+
+it("an onPassivate that fails from the signal on is repeated until the time is up", async () => {
+  await using world = new MisbehavingWorld();
+  const [staying, leaving] = [await world.add(), await world.add()];
+  await world.outcome(staying.tallies.get("ada").add());
+  world.usual = { failures: Infinity };
+  signal(leaving.system);
+  await world.clock.advance(9_000);
+  const left = leaveWithin(leaving.system, 17_000);
+  await world.clock.advance(10_000);
+  world.usual = {};
+  await world.clock.settle(left);
+  expect(await world.outcome(staying.tallies.get("ada").add())).toBe(2);
+});
+
 it.each([0, 30, 400])("entities keep serving if all hosts get their signals %d ms apart", async (gapMs) => {
   await using world = new MisbehavingWorld();
   const nodes = [await world.add(), await world.add(), await world.add()];

@@ -69,6 +69,18 @@ describe("a node that leaves", () => {
     expect(await world.outcome(staying.tallies.get(SLOW).add())).toBeGreaterThan(15);
   });
 
+  it("starts no hanging key again when the time is up, which would cost the idle keys their states", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    await world.outcome(staying.tallies.get(POLITE).add());
+    for (const key of [...neighbours(2, "hanging"), ...neighbours(2, "hanging")])
+      void withOptions(leaving.tallies.get(key), PATIENT).add(NEVER).catch(codeOf);
+    await world.clock.advance(50);
+    await world.clock.settle(leaveWithin(leaving.system, 5_000), 5_000);
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 2 });
+    expect(await world.outcome(staying.tallies.get(POLITE).add())).toBe(2);
+  });
+
   it("stops to repeat a failing onPassivate in time for the other states of the shard", async () => {
     await using world = new MisbehavingWorld();
     const [staying, leaving] = [await world.add(), await world.add()];

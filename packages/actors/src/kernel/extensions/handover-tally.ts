@@ -2,7 +2,7 @@
 export class HandoverTally {
   /** When the handover of a leaving node has to be over, by the node's clock. */
   deadline = Infinity;
-  /** Whether the node leaves. States that are lost before do not count. */
+  /** Whether the shutdown has begun. States that are lost before do not count. */
   hasBegun = false;
   /** Number of handovers in progress. */
   pending = 0;

@@ -18,8 +18,7 @@ export interface OwnershipLimits {
    * unless `onPassivate` has returned. `onStop` is called without waiting for a call or `onActivate`, so that it can
    * end them. The same limits apply when an idle entity is passivated.
    *
-   * A leaving node may give the actor up earlier: see `gracefulShutdown` and `system.shutdown()`. It repeats an
-   * `onPassivate` that throws for at most 4 s.
+   * A leaving node may give the actor up earlier: see `gracefulShutdown` and `system.shutdown()`.
    */
   readonly hookTimeoutMs?: number | undefined;
   /** How long a move waits for open streams, unless the node leaves. Default 60,000. */
