@@ -32,6 +32,7 @@ const SIMULATIONS = [
   "--misbehaving --seeds 4",
   "--stored --seeds 12 --twice 12",
   "--transfers --seeds 2",
+  "--applications --seeds 6 --twice 6",
 ].map((options) => simulation(`${options} --workers 1`));
 
 /** @param only the one part to run */

@@ -61,6 +61,7 @@ export const NIGHTLY_PARTS: Readonly<Record<string, Part>> = {
         "--misbehaving --seeds 5-24 --twice 24",
         "--stored --seeds 13-100",
         "--transfers --seeds 3-24 --twice 24",
+        "--applications --seeds 7-60",
       ].map(simulation),
     ],
   },

@@ -1,7 +1,8 @@
 /** `npm run simulate`: runs random scenarios of whole clusters in virtual time, and reports violated invariants. */
 import { parseArgs } from "node:util";
 import { describeStory, type StoryOptions } from "@rollcall/testkit";
-import { FEW_SHARDS } from "./lib/bundle.ts";
+import { makeApplicationPlan } from "./applications/application-plan.ts";
+import { ALL_SHARDS, FEW_SHARDS } from "./lib/bundle.ts";
 import { runAll } from "./lib/pool.ts";
 import { Progress } from "./lib/progress.ts";
 import type { Report, Task } from "./lib/protocol.ts";
@@ -19,6 +20,7 @@ const HELP = `npm run simulate -- [options]
   --about TEXT     only scenarios whose description contains this: "first start", "actors", "keep-majority", "9 nodes"
   --planned        only scenarios without faults: rolling restarts, nodes that start or leave together
   --misbehaving    scenarios whose programs hang, throw, block and give up; counts the kinds of violations
+  --applications   ordinary applications under load through a deploy, a join and a scale-in; checks what a leave may lose
   --stored         every kind of work on the same stored keys, under all faults; checks each guarantee
   --transfers      most faults of --stored, for wallets with lists, idempotency keys and sends
   --sides          one partition or crash in a cluster of any size, whose supervisor restarts what ends
@@ -28,7 +30,7 @@ const HELP = `npm run simulate -- [options]
   --trace          with --seed: prints each event with time and node; for a failing scenario, only the necessary ones
   --nodes 5-9      size of the clusters (default: 5-9; with --planned 3-6, --stored 2-20, --sides 2-200, --outages 1-200)
   --steps 25       events in a scenario besides the first starts (default: 25; with --planned 8)
-  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --misbehaving 1024)
+  --shards 1024    shards of entities: 1024 as in production, which is slower (default: ${FEW_SHARDS}; with --misbehaving and --applications 1024)
   --workers 2      number of processes (default: 2)
   --twice 50       runs every 50th seed twice and compares the traces (default: 50; 0: never)
   --mutants        adds known faults to the code, one at a time, and prints which seed detects each
@@ -43,6 +45,7 @@ const { values: options } = parseArgs({
     about: { type: "string" },
     planned: { type: "boolean", default: false },
     misbehaving: { type: "boolean", default: false },
+    applications: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
     transfers: { type: "boolean", default: false },
     sides: { type: "boolean", default: false },
@@ -76,7 +79,11 @@ async function main(): Promise<number> {
     twice: number;
   };
   try {
-    const { check, outages, planned, misbehaving, sides, stored, transfers } = options;
+    const { applications, check, outages, planned, misbehaving, sides, stored, transfers } = options;
+    const isOtherKind = outages || sides || misbehaving || planned || stored || transfers;
+    if (applications && (isOtherKind || options.nodes || options.steps)) {
+      throw new Error("--applications excludes other kinds of scenarios, --nodes and --steps");
+    }
     if (transfers && (outages || sides || misbehaving || planned || stored || options.nodes || options.steps)) {
       throw new Error("--transfers excludes other kinds of scenarios, --nodes and --steps");
     }
@@ -106,6 +113,7 @@ async function main(): Promise<number> {
         steps,
         ...(planned ? { plannedMoves: true } : {}),
         ...(misbehaving ? { misbehaving } : {}),
+        ...(applications ? { applications } : {}),
         ...(stored ? { stored } : {}),
         ...(transfers ? { transfers } : {}),
         ...(sides ? { sides } : {}),
@@ -113,7 +121,7 @@ async function main(): Promise<number> {
         ...(options.faults === undefined ? {} : { faults: parseRange("--faults", options.faults).most }),
         ...(check === undefined ? {} : { check }),
       },
-      shards: parseRange("--shards", options.shards ?? `${misbehaving ? 1_024 : FEW_SHARDS}`).most,
+      shards: parseRange("--shards", options.shards ?? `${misbehaving || applications ? ALL_SHARDS : FEW_SHARDS}`).most,
       workers: parseRange("--workers", options.workers).most,
       twice: options.twice === "0" ? 0 : parseRange("--twice", options.twice).most,
     };
@@ -169,6 +177,7 @@ function chooseSeeds({ first, last }: SeedRange, about: string | undefined, task
 function describe(seed: number, task: StoryOptions): string {
   if (options.sides) return makeSidesPlan(seed, task.nodes as Task["nodes"]).about;
   if (options.outages) return makeOutagePlan(seed, task.nodes as Task["nodes"], Number(options.faults ?? 0)).about;
+  if (options.applications) return makeApplicationPlan(seed).about;
   if (options.transfers) return makeTransfersPlan(seed).about;
   if (options.stored) return makeStoredPlan(seed, task.nodes as Task["nodes"]).about;
   return options.misbehaving ? makePlan(seed).about : describeStory(seed, task);
@@ -177,7 +186,7 @@ function describe(seed: number, task: StoryOptions): string {
 /** The given options that a command needs to repeat a scenario. */
 function scenarioFlags(): string {
   const given = (["nodes", "steps", "shards"] as const).filter((name) => options[name] !== undefined);
-  const profile = (["misbehaving", "stored", "transfers", "sides", "outages", "planned"] as const)
+  const profile = (["misbehaving", "applications", "stored", "transfers", "sides", "outages", "planned"] as const)
     .map((name) => (options[name] ? `--${name} ` : ""))
     .join("");
   return `${profile}${given.map((name) => `--${name} ${options[name]} `).join("")}--trace `;
@@ -211,6 +220,7 @@ async function runMutants(): Promise<number> {
       (mutant.plannedMoves && "planned moves") ||
       (mutant.stored && "with a store") ||
       (mutant.transfers && "transfers") ||
+      (mutant.applications && "applications") ||
       (mutant.sides && "sides") ||
       (mutant.outages && "outages");
     console.log(`| ${mutant.invariant} | ${mutant.fault} | ${detected}${kind ? ` (${kind})` : ""} |`);

@@ -33,6 +33,8 @@ export interface Mutant extends Patch {
   readonly operations?: readonly Operation[];
   /** Whether scenarios with lists, idempotency keys and sends have to detect it. */
   readonly transfers?: boolean;
+  /** Whether scenarios with ordinary applications have to detect it. */
+  readonly applications?: boolean;
   /** Whether scenarios with a supervisor have to detect it. */
   readonly sides?: boolean;
   /** Whether it needs a cluster with a backend. */
@@ -44,6 +46,8 @@ export const NODE_FLAGS = ["--min-semi-space-size=128", "--max-semi-space-size=1
 
 /** The default number of shards. Keys share them, and no time goes into the thousand that would stay empty. */
 export const FEW_SHARDS = 8;
+/** The number of shards in production. */
+export const ALL_SHARDS = 1_024;
 
 export function withShards(count: number): Patch {
   return {

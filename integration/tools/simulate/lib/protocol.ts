@@ -12,6 +12,8 @@ export interface Task {
   readonly stored?: boolean;
   /** Like `stored`, for actors with lists, idempotency keys and sends. */
   readonly transfers?: boolean;
+  /** Whether an ordinary application goes through planned moves. The seed decides everything then. */
+  readonly applications?: boolean;
   /** Whether one fault strikes a supervised cluster. The seed decides the steps then. */
   readonly sides?: boolean;
   /** Whether one fault or two strike a cluster with a backend. */

@@ -82,6 +82,7 @@ export class MisbehavingWorld {
     this.cluster = new SimulatedCluster({
       seed: plan.seed,
       ...(plan.strategy === "backend" ? { backend: true } : { discovery: true, leases: true }),
+      ...(plan.latencyMs === undefined ? {} : { latencyMs: [plan.latencyMs, plan.latencyMs] }),
       retransmits: true,
       trace: this.frames,
     });

@@ -40,6 +40,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** The clock of each process is too fast or too slow by this share. Default 0. */
   readonly drift?: number;
+  /** A fixed latency of the network, which is faster to simulate. Default: random. */
+  readonly latencyMs?: number;
 }
 
 const STEPS = 4;

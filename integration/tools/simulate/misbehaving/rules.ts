@@ -1,3 +1,4 @@
+import type { APPLICATION_RULES } from "../applications/rules.ts";
 import type { GUARANTEES } from "../stored/rules.ts";
 
 /** The invariants of scenarios with misbehaving programs. Each name begins with its topic. */
@@ -44,6 +45,7 @@ export const TRANSFER_RULES = Object.freeze({
 });
 
 export type Rule =
+  | (typeof APPLICATION_RULES)[keyof typeof APPLICATION_RULES]
   | (typeof TRANSFER_RULES)[keyof typeof TRANSFER_RULES]
   | (typeof RULES)[keyof typeof RULES]
   | (typeof GUARANTEES)[keyof typeof GUARANTEES];

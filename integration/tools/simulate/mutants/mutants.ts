@@ -1,4 +1,5 @@
 import type { Mutant } from "../lib/bundle.ts";
+import { APPLICATION_MUTANTS } from "./application-mutants.ts";
 import { ENTITY_MUTANTS } from "./entity-mutants.ts";
 import { LEASE_MUTANTS } from "./lease-mutants.ts";
 import { RECORD_MUTANTS } from "./record-mutants.ts";
@@ -9,6 +10,7 @@ import { TRANSFER_MUTANTS } from "./transfer-mutants.ts";
 
 /** At least one mutant for each invariant, which proves that each can fail. */
 export const MUTANTS: readonly Mutant[] = [
+  ...APPLICATION_MUTANTS,
   ...ENTITY_MUTANTS,
   ...LEASE_MUTANTS,
   ...RECORD_MUTANTS,

@@ -3,6 +3,7 @@
  * its own process.
  */
 import { describeScenario, type Operation } from "@rollcall/testkit";
+import { runApplications } from "../applications/run-applications.ts";
 import type { Task } from "../lib/protocol.ts";
 import { runScenario } from "../lib/run-scenario.ts";
 import { makeOutagePlan } from "../outages/outage-plan.ts";
@@ -23,6 +24,7 @@ export interface MutantTask {
   /** Whether the actors have a store with faults. */
   readonly stored?: boolean;
   readonly transfers?: boolean;
+  readonly applications?: boolean;
   readonly focus?: string | undefined;
   readonly operations?: readonly Operation[];
   /** Whether one fault strikes a supervised cluster. */
@@ -42,6 +44,7 @@ export interface Finding {
 process.stdin.on("end", () => process.exit(1)).resume();
 
 async function firstFailure({
+  applications,
   knownSeed = 1,
   lastSeed,
   outages,
@@ -53,7 +56,7 @@ async function firstFailure({
 }: MutantTask): Promise<Finding> {
   const nodes: Task["nodes"] = sides ? [2, 30] : outages ? [1, 6] : stored ? [2, 20] : [5, 9];
   const scenario = plannedMoves ? ({ nodes: [3, 6], steps: 8, plannedMoves } as const) : { nodes, steps: 25 };
-  const runWithStore = stored ? runStored : transfers ? runTransfers : undefined;
+  const runWithStore = stored ? runStored : transfers ? runTransfers : applications ? runApplications : undefined;
   const run = runWithStore ?? (sides ? runSides : outages ? runOutages : runScenario);
   const makePlan = outages ? makeOutagePlan : stored ? makeStoredPlan : undefined;
   const about = (seed: number) => makePlan?.(seed, nodes).about ?? describeScenario(seed, scenario);

@@ -1,5 +1,6 @@
 /** A worker process that runs scenarios one at a time: it receives tasks and sends reports. */
 
+import { runApplications } from "../applications/run-applications.ts";
 import type { Task } from "../lib/protocol.ts";
 import { runScenario } from "../lib/run-scenario.ts";
 import { runMisbehaving } from "../misbehaving/run-misbehaving.ts";
@@ -16,7 +17,8 @@ process.on("message", async (task: Task) => {
   Error.stackTraceLimit = 0;
   const runSupervised = task.sides ? runSides : task.outages ? runOutages : undefined;
   const runWithStore = task.stored ? runStored : task.transfers ? runTransfers : undefined;
-  const runWhole = task.misbehaving ? runMisbehaving : (runWithStore ?? runSupervised);
+  const runPrograms = task.misbehaving ? runMisbehaving : task.applications ? runApplications : undefined;
+  const runWhole = runPrograms ?? runWithStore ?? runSupervised;
   let report = await (runWhole?.(task, task.trace ? console.log : undefined) ?? runScenario(task));
   if (runWhole === undefined && (task.trace || report.kind === "failed")) {
     Error.stackTraceLimit = 10;
