@@ -1,10 +1,9 @@
-import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor, startTask, type TaskRun } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { leaveWithin, signal } from "../../../cluster/test/sides/leave-within.js";
-import { codeOf, countingFrom, MisbehavingWorld } from "../support/misbehaving-world.js";
+import { codeOf, MisbehavingWorld } from "../support/misbehaving-world.js";
 
 const KEYS = Array.from({ length: 50 }, (_, at) => `key ${at}`);
 
@@ -18,11 +17,19 @@ class Import extends DistributedActor.with("start") {
   }
 }
 
-it("a task that delays the leave costs the entities of other types no state", async () => {
-  await using world = new MisbehavingWorld();
+/** Two nodes. The second one has all keys, and runs a task that outlasts its leave. */
+async function withTask(world: MisbehavingWorld) {
   const [staying, leaving] = [await world.add(), await world.add()];
   const imports = entities(leaving.system).host("import", { actor: Import, store: world.store.connect(world.clock) });
-  await world.outcome(Promise.all([imports.get("ada").start(), ...KEYS.map((key) => staying.tallies.get(key).add())]));
+  await world.outcome(imports.get("ada").start());
+  await world.clock.advance(1_000);
+  return [staying, leaving] as const;
+}
+
+it("a task that delays the leave costs the entities of other types no state", async () => {
+  await using world = new MisbehavingWorld();
+  const [staying, leaving] = await withTask(world);
+  await world.outcome(Promise.all(KEYS.map((key) => staying.tallies.get(key).add())));
   signal(leaving.system);
   // The times of `gracefulShutdown` with its defaults.
   const left = world.take(3_000).then(() => leaveWithin(leaving.system, 5_800));
@@ -36,42 +43,31 @@ it("a task that delays the leave costs the entities of other types no state", as
   expect(await leaving.system.terminated).toEqual({ reason: "left" });
 });
 
-it("a state that is lost between the signal and the leave is counted", async () => {
+it("a state that is lost while the node waits for its tasks is counted", async () => {
   await using world = new MisbehavingWorld({ hookTimeoutMs: 2_000 });
-  const [staying, leaving] = [await world.add(), await world.add()];
+  const [staying, leaving] = await withTask(world);
   await world.outcome(staying.tallies.get("ada").add());
   world.usual = { failures: Infinity };
-  signal(leaving.system);
-  await world.clock.advance(9_000);
   await world.clock.settle(leaveWithin(leaving.system, 17_000));
   expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 1 });
 });
 
-it("an onPassivate that fails from the signal on is repeated until the time is up", async () => {
+it("an onPassivate that fails is repeated until the time is up", async () => {
   await using world = new MisbehavingWorld();
-  const [staying, leaving] = [await world.add(), await world.add()];
+  const [staying, leaving] = await withTask(world);
   await world.outcome(staying.tallies.get("ada").add());
   world.usual = { failures: Infinity };
-  signal(leaving.system);
-  await world.clock.advance(9_000);
-  const left = leaveWithin(leaving.system, 17_000);
-  await world.clock.advance(10_000);
+  const left = leaveWithin(leaving.system, 50_000);
+  await world.clock.advance(46_000);
   world.usual = {};
   await world.clock.settle(left);
   expect(await world.outcome(staying.tallies.get("ada").add())).toBe(2);
 });
 
-it.each([0, 30, 400])("entities keep serving if all hosts get their signals %d ms apart", async (gapMs) => {
+it("entities without tasks stay after the signal, because all other nodes may have got one too", async () => {
   await using world = new MisbehavingWorld();
-  const nodes = [await world.add(), await world.add(), await world.add()];
-  const callers = KEYS.map((key) => world.keepCalling((nodes[0] as (typeof nodes)[0]).tallies.get(key)));
-  for (const system of world.running.toReversed() as ClusterSystem[]) {
-    signal(system);
-    await world.clock.advance(gapMs);
-  }
+  const [staying, leaving] = [await world.add(), await world.add()];
+  signal(leaving.system);
   await world.clock.advance(3_000);
-  for (const caller of callers) {
-    const outcomes = await caller.stop();
-    expect(outcomes).toEqual(countingFrom(1, outcomes));
-  }
+  expect(await world.outcome(staying.tallies.get("ada").host())).toBe(leaving.system.cluster.self.host);
 });

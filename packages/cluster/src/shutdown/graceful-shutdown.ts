@@ -57,7 +57,7 @@ export interface GracefulShutdown extends AsyncDisposable {
  * The exit code is 1 if the node was downed or something was lost, and the log says what. Without a supervisor that
  * restarts the process, pass `restart`.
  *
- * Entities begin to move at the signal. The node leaves as in `system.shutdown()`, but the time that is left for leaving sets the limits:
+ * The node leaves as in `system.shutdown()`, but the time that is left for leaving sets the limits:
  *
  * - Tasks can finish first. The node keeps 40 % of the time for the handover, and at most 10 s. Aborted tasks do not
  *   change the exit code. With `settings.development`, the node does not wait for tasks.

@@ -30,8 +30,8 @@ export interface ShutdownOptions {
    * your streams never end by themselves.
    *
    * If only some streams are endless, end them when `closing` aborts. An event stream in response to a `POST` counts as
-   * an ordinary request. A singleton without tasks accepts new streams until the node leaves, and so does an entity
-   * whose shard has an open stream. Such a late stream can be cut.
+   * an ordinary request. Entities and singletons without tasks accept new streams until the node leaves, so a late
+   * stream can be cut.
    *
    * Cut streams count in `cutStreams`, and do not change the exit code. The node does not wait if it was downed, with
    * `settings.development`, or after Ctrl-C on a terminal. It logs cut streams as a warning only if it has waited.
