@@ -15,6 +15,7 @@ import type { ClusterEvent } from "../node/cluster-events.js";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 import { explainSystem } from "./explain-system.js";
+import { quietAtEnd } from "./pending-wait.js";
 
 const WAIT_NAMES: readonly string[] = ["timeoutMs", "withinMs", "signal"];
 
@@ -76,12 +77,16 @@ export class ClusterControl {
   /**
    * Joins the cluster of the node at an address. Retries until it succeeds.
    *
-   * It also works beside a discovery.
+   * It also works beside a discovery. You need not await it: the end of this node causes no unhandled rejection.
    *
    * @param to a node, an endpoint, or `host:port`
-   * @throws JoinError `GAVE_UP` after `maxAttempts`; the signal's reason if it aborts
+   * @throws JoinError `GAVE_UP` after `maxAttempts`, or `STOPPED` if this node ends first; the signal's reason if it aborts
    */
-  async join(to: Endpoint | string, options: JoinRequestOptions = {}): Promise<void> {
+  join(to: Endpoint | string, options: JoinRequestOptions = {}): Promise<void> {
+    return quietAtEnd(this.#join(to, options), this.#node.isEnding);
+  }
+
+  async #join(to: Endpoint | string, options: JoinRequestOptions): Promise<void> {
     const endpoint = typeof to === "string" ? Node.parse(to, this.self.system) : to;
     const { system = this.self.system } = endpoint as Partial<Node>;
     if (system !== this.self.system) {
@@ -124,7 +129,11 @@ export class ClusterControl {
   joined(options?: WaitOptions): Promise<Member>;
   /** Waits until the member at an address is up. */
   joined(node: Endpoint | UniqueNode | string, options?: WaitOptions): Promise<Member>;
-  async joined(first: Endpoint | UniqueNode | string | WaitOptions = {}, second: WaitOptions = {}): Promise<Member> {
+  joined(first: Endpoint | UniqueNode | string | WaitOptions = {}, second: WaitOptions = {}): Promise<Member> {
+    return quietAtEnd(this.#joined(first, second), this.#node.isEnding);
+  }
+
+  async #joined(first: Endpoint | UniqueNode | string | WaitOptions, second: WaitOptions): Promise<Member> {
     const isNode = typeof first === "string" || "host" in first;
     const isUp = () => this.waitFor([isNode ? first : this.self], "up", isNode ? second : first);
     const [member] = await isUp();
@@ -151,10 +160,18 @@ export class ClusterControl {
   ): Promise<Member[]>;
   /** Waits until at least `atLeast` members have a status, and returns them. */
   waitFor(members: WaitForMembers): Promise<Member[]>;
-  async waitFor(
+  waitFor(
     what: Iterable<Endpoint | UniqueNode | string> | WaitForMembers,
     status: MemberStatus = "up",
     options: WaitOptions = {},
+  ): Promise<Member[]> {
+    return quietAtEnd(this.#waitFor(what, status, options), this.#node.isEnding);
+  }
+
+  async #waitFor(
+    what: Iterable<Endpoint | UniqueNode | string> | WaitForMembers,
+    status: MemberStatus,
+    options: WaitOptions,
   ): Promise<Member[]> {
     const { waits } = this.#node.shell;
     const [given, known] = isIterable(what) ? [options, WAIT_NAMES] : [what, ["atLeast", "status", ...WAIT_NAMES]];

@@ -229,6 +229,9 @@ export class RunningNode {
     return this.#ending.isStopped;
   }
 
+  /** @internal Whether the node leaves, is down, or has ended. */
+  readonly isEnding = (): boolean => ["LEAVING", "DOWN", "STOPPED"].includes(this.situation.code);
+
   /** Why this node is not up, or that it is up. It is leaving as soon as `shutdown` is called. */
   get situation(): ReturnType<typeof nodeSituation> {
     const { isLeaving, isStopped } = this.#ending;
