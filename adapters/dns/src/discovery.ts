@@ -7,6 +7,7 @@ import {
   decodeText,
   defineDiscovery,
   type Endpoint,
+  formatEndpoint,
   type SessionRequest,
   systemClock,
   systemRandom,
@@ -78,6 +79,12 @@ export function createDiscovery(options: DnsDiscoveryOptions, transport: Transpo
     // The targets of SRV records can have a deadline of their own.
     timeoutMs: (port === undefined ? 2 : 1) * timeoutMs + CORE_GRACE_MS,
     random,
+    describeQuery() {
+      const servers = checked.servers?.map(formatEndpoint).join(", ") ?? "the DNS servers of this machine";
+      return port === undefined
+        ? `${servers} for the SRV records of ${checked.name}, because the option port is not set`
+        : `${servers} for the addresses of ${checked.name}, and adds the port ${port}`;
+    },
     async lookup({ signal, report }) {
       const config = await resolverConfigOf(checked, name);
       try {

@@ -17,6 +17,7 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
   const name = `etcd(${service})`;
   const life = new AbortController();
   setMaxListeners(0, life.signal);
+  const hosts = () => (checked.client ? hostsOf(checked.client) : checked.urls);
   return defineDiscovery({
     // A member ends its watches when it has no leader.
     checkMs: Infinity,
@@ -24,7 +25,8 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
     timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
-    addressHints: () => ({ registryHosts: checked.client ? hostsOf(checked.client) : checked.urls }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `etcd at ${hosts().join(", ")} for the service ${service}`,
     lookup: ({ signal }) => lookUp(name, checked, signal),
     staleLookup: ({ signal }) => lookUp(name, checked, signal, true),
     subscribe: (request) => browse(name, checked, request),

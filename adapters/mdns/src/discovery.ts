@@ -28,6 +28,7 @@ export function createDiscovery(
     name,
     clock,
     ...(random === undefined ? {} : { random }),
+    describeQuery: () => `the local network by multicast DNS for the service ${service}`,
     addressHints: () => ({
       linkAddresses: selectLinks(networkInterfaces(), checked.interfaces).flatMap(({ addresses }) => addresses),
     }),

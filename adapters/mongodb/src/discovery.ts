@@ -115,6 +115,7 @@ export function discoveryOn(
     };
   }
 
+  const hosts = () => connection.hosts;
   const discovery = defineDiscovery({
     name,
     ...(clock && { clock }),
@@ -122,7 +123,8 @@ export function discoveryOn(
     // A change stream would make the server filter all writes of the store once for each node.
     pollMs,
     timeoutMs: instances.outerTimeoutMs,
-    addressHints: () => ({ registryHosts: connection.hosts }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `MongoDB at ${hosts().join(", ")} for the service ${service}`,
     lookup: ({ signal }) =>
       instances.ask(signal, async (requests) => {
         const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };

@@ -122,6 +122,7 @@ export function discoveryOn(
     };
   }
 
+  const hosts = () => [pool.source.host];
   const discovery = defineDiscovery({
     name,
     clock,
@@ -129,7 +130,8 @@ export function discoveryOn(
     pollMs,
     // Let the request time out before core does, because the request's error names the server.
     timeoutMs: 1.25 * timeoutMs,
-    addressHints: () => ({ registryHosts: [pool.source.host] }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `MySQL at ${hosts().join(", ")} for the service ${service}`,
     async lookup({ signal }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
         WHERE service = ? AND ${IS_PRIMARY}

@@ -29,6 +29,7 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   // check of the routes from other servers would have a result.
   const lookup = (request: SessionRequest) =>
     firstListing(browse({ ...setup, settleMs: setup.gatherMs, servers: [] }, request, { leases: [] }));
+  const hosts = () => (checked.client ? [checked.client.getServer()] : checked.servers);
   const finder = defineDiscovery({
     // A session checks the routes between the servers.
     checkMs: Infinity,
@@ -37,7 +38,8 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
     random,
     lookup,
     timeoutMs: allStepsMs(setup) + setup.gatherMs,
-    addressHints: () => ({ registryHosts: checked.client ? [checked.client.getServer()] : checked.servers }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `NATS at ${hosts().join(", ")} for the service ${checked.service}`,
     subscribe: (request) => browse(setup, request, lastSession),
   });
   // A withdrawal delays the end of the program, so it has less time than a lookup.

@@ -37,6 +37,7 @@ export function discoveryOn(
   const listening = client ? sessions : sessionsTo(checked, "discovery", Infinity, undefined, backoffs);
   const run = statementsOn(sessions, { ...checked, node });
 
+  const hosts = () => destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client);
   const discovery = defineDiscovery({
     name,
     clock,
@@ -44,9 +45,8 @@ export function discoveryOn(
     pollMs: ttlMs,
     // Let the client time out before core does, because the client's error names the server.
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
-    addressHints: () => ({
-      registryHosts: destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client),
-    }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `PostgreSQL at ${hosts().join(", ")} for the service ${service}`,
     async lookup({ signal }) {
       const fields = "'host', host, 'port', port, 'id', id, 'metadata', nullif(jsonb_strip_nulls(metadata), '{}')";
       const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance, (expires_at > now())::text AS alive

@@ -54,6 +54,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
   const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
 
+  const hosts = () => (client ? hostsOf(client) : [url.host]);
   const finder = defineDiscovery({
     name,
     clock,
@@ -62,7 +63,8 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     // A failover that lets records expire takes two thirds of their lifetime or more. A poll has to notice it.
     pollMs: hasSentinel ? ttlMs / 3 : ttlMs,
     timeoutMs: allStepsMs,
-    addressHints: () => ({ registryHosts: client ? hostsOf(client) : [url.host] }),
+    addressHints: () => ({ registryHosts: hosts() }),
+    describeQuery: () => `Redis at ${hosts().join(", ")} for the service ${service}`,
     onIdle: () => connection.rest?.(),
     changes() {
       const hints = conflatingChannel<unknown>(

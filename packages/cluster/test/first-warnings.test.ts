@@ -1,5 +1,5 @@
-import { DiscoveryError, defineDiscovery, inMemoryDiscovery } from "@rollcall/core";
-import { expect, it } from "vitest";
+import { DiscoveryError, defineDiscovery, inMemoryDiscovery, merge } from "@rollcall/core";
+import { describe, expect, it } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
 import { type ClusterSettings, quietLogger } from "../src/index.js";
 import { formatLogLine } from "../src/stderr-logger.js";
@@ -78,4 +78,87 @@ it.each([
   const { cluster } = await world.start();
   await world.clock.advance(60_000);
   expect(cluster.explain().joinAdvice).toMatch(advice);
+});
+
+it.each([2, 1])(
+  "with minimumMembers %i, a lone node warns of a listing that comes two minutes late",
+  async (minimum) => {
+    let isUp = false;
+    await using world = worldWith({ discovery: plugin({ lookup: async () => (isUp ? [ABSENT] : fail()) }) }, minimum);
+    await world.start();
+    await world.clock.advance(120_000);
+    world.warnings.length = 0;
+    isUp = true;
+    await world.clock.advance(45_000);
+    expect(world.warnings).toEqual([expect.stringContaining("TCP ports")]);
+    await world.clock.advance(600_000);
+    expect(world.warnings).toHaveLength(1);
+  },
+);
+
+it("the warning of a lone node gives its address, each query without secrets, and what is listed", async () => {
+  const describeQuery = () => "http://ada:hunter2@inventory for orders";
+  const sources = [plugin({ lookup: async () => [ABSENT], describeQuery }), plugin({ name: "plain(orders)" })];
+  await using world = worldWith({ discovery: merge(...sources) });
+  const { cluster } = await world.start();
+  await world.clock.advance(30_000);
+  expect(world.warnings.at(-1)).toMatch(
+    `This node is ${cluster.self.address}. It asks http://…@inventory for orders, and plain(orders). Listed: 10.9.9.9:7337 (CONNECT_`,
+  );
+  expect(world.warnings.at(-1)).toContain("No listed address has led to this node.");
+});
+
+describe("a member", () => {
+  const hosts = (count: number) => Array.from({ length: count }, (_, at) => `10.0.0.${at + 1}`);
+  const listing = (addresses: string[]) => ({ discovery: plugin({ lookup: async () => addresses }) });
+  const startAt = (world: Simulation, all: string[]) =>
+    world.clock.settle(Promise.all(all.map((host) => world.start({ host }))));
+  const unreached = ({ warnings }: { warnings: string[] }) =>
+    warnings.filter((line) => line.includes("have not joined"));
+
+  it("warns once after a minute if the ports between two machines are closed, until they open", async () => {
+    await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)));
+    world.network.partition(hosts(2), hosts(4).slice(2));
+    const [first] = await startAt(world, hosts(4));
+    await world.clock.advance(55_000);
+    expect([world.warnings, first?.cluster.explain().unreached]).toEqual([[], undefined]);
+    await world.clock.advance(600_000);
+    expect(world.warnings).toHaveLength(4);
+    expect(
+      unreached(world).filter((line) => line.includes("join 10.0.0.3:7337, 10.0.0.4:7337 has failed")),
+    ).toHaveLength(2);
+    expect(first?.cluster.explain().unreached?.addresses).toEqual(["10.0.0.3:7337", "10.0.0.4:7337"]);
+    world.network.heal();
+    await world.clock.advance(60_000);
+    expect([first?.cluster.membership.size, first?.cluster.explain().unreached]).toEqual([4, undefined]);
+  });
+
+  it("gives hundreds of silent addresses one short warning", async () => {
+    const silent = Array.from({ length: 200 }, (_, at) => `10.9.9.${at + 1}`);
+    await using world = worldWith(listing([...hosts(2), ...silent].map((host) => `${host}:7337`)));
+    world.network.partition(hosts(2), silent);
+    const [first, second] = await startAt(world, hosts(2));
+    await world.clock.settle(Promise.resolve(first?.cluster.join(second?.cluster.self ?? "")));
+    await world.clock.advance(900_000);
+    expect(unreached(world).map((line) => line.length < 1_000)).toEqual([true, true]);
+  });
+
+  it("does not warn in a rolling restart or a scale-in, and a later node warns once of the dead address", async () => {
+    await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)));
+    for (const system of await startAt(world, hosts(4))) {
+      await world.clock.advance(20_000);
+      await world.clock.settle(system.shutdown());
+      await world.clock.advance(20_000);
+      await startAt(world, [system.cluster.self.host]);
+    }
+    await world.clock.advance(20_000);
+    const [gone, restarted] = world.running;
+    await world.clock.settle(Promise.resolve(gone?.shutdown()));
+    await world.clock.advance(600_000);
+    expect(world.warnings).toEqual([]);
+    await world.clock.settle(Promise.resolve(restarted?.shutdown()));
+    await startAt(world, [restarted?.cluster.self.host ?? ""]);
+    await world.clock.advance(600_000);
+    expect(world.warnings).toEqual([expect.stringContaining(`join ${gone?.cluster.self.address} has failed`)]);
+  });
 });

@@ -84,6 +84,13 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
         open.close();
       }
     },
+    describeQuery() {
+      const agent = checked.client ? "the Consul agent of the option client" : `the Consul agent at ${urls.join(", ")}`;
+      const { datacenter, filter, peer, tag } = checked;
+      const limits = Object.entries({ datacenter, filter, peer, tag }).filter(([, value]) => value !== undefined);
+      const limited = limits.map(([option, value]) => `, with the ${option} ${value}`).join("");
+      return `${agent} for the ${checked.passingOnly ? "healthy " : ""}instances of ${service}${limited}`;
+    },
     lookup: (request) => askListing(session(request), request),
     ...((checked.tag ?? checked.filter ?? datacenter ?? peer) !== undefined && {
       lookupUnfiltered: (request) =>

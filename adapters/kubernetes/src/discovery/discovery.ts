@@ -44,6 +44,14 @@ export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize 
     timeoutMs: Math.min(2 * EXEC_TIMEOUT_MS + 4 * checked.timeoutMs, LONGEST_MS),
     dispose: async () => load[Symbol.dispose](),
     addressHints: () => ({ registryHosts: [process.env.KUBERNETES_SERVICE_HOST] }),
+    describeQuery() {
+      const { includeNotReady, port, portName } = checked;
+      const owner = service === undefined ? `with the labels ${labelSelector}` : `of the service ${service}`;
+      const declared =
+        portName === undefined ? "their only TCP port, as portName is not set" : `their port ${portName}`;
+      const pods = `the ${includeNotReady ? "" : "ready "}pods ${owner} in ${namespace ?? "its own namespace"}`;
+      return `the API server of Kubernetes for ${pods}, with ${port === undefined ? declared : `the port ${port}`}`;
+    },
     async lookup({ signal, report }) {
       const { api, collection } = open(LOOKUP_DELAY_MS, report);
       using _ = api;

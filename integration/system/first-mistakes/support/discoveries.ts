@@ -15,6 +15,8 @@ export interface Names {
   portName: string;
   /** Default: the right token or password. */
   token?: string;
+  /** Set for a DNS name that has the addresses of both machines, and no SRV records. */
+  dns?: { readonly port?: number };
 }
 
 /** A discovery for nodes on the machines 1 and 2. */
@@ -31,11 +33,16 @@ export const MDNS: Discovery = { adapter: "mdns", options: ({ service }) => ({ s
 export function dnsSrv({ programs, env }: Dnsmasq): Discovery {
   return {
     adapter: "dns",
-    options: ({ service, portName }) => ({ name: `_${portName}._tcp.${service}.test`, url: addressOf(REGISTRY) }),
+    options: ({ dns, service, portName }) => ({
+      name: dns ? `all.${service}.test` : `_${portName}._tcp.${service}.test`,
+      url: addressOf(REGISTRY),
+      ...dns,
+    }),
     async serve(machine, service) {
       const records = [1, 2].flatMap((number) => [
         `--srv-host=_cluster._tcp.${service}.test,node${number}.test,${PORT}`,
         `--host-record=node${number}.test,${addressOf(number)}`,
+        `--host-record=all.${service}.test,${addressOf(number)}`,
       ]);
       const flags = ["--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/test/"];
       const server = new Child([programs.dnsmasq, ...flags, ...records], { ...machine.processOptions, env });

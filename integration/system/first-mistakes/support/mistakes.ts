@@ -99,7 +99,8 @@ export const MISTAKES: readonly Mistake[] = [
     adapters: ["mdns"],
     make: ({ machine }) => filter(machine, ["iifname net0 udp dport 5353 drop"]),
     cause: /lists (only this node|no endpoints)/,
-    advice: /open UDP port 5353/,
+    advice: /open UDP port 5353.*restart the nodes/,
+    needsNoRestart: false,
   },
   {
     name: "a registry that is down",
@@ -120,6 +121,22 @@ export const MISTAKES: readonly Mistake[] = [
     cause: /clutser/,
     advice: /check the name|portName/i,
     follow: (plan) => Object.assign(plan, { portName: "cluster" }),
+  },
+  {
+    name: "a forgotten port for a name with only addresses",
+    adapters: ["dns"],
+    make: (plan) => Object.assign(plan, { dns: {} }),
+    cause: /for the SRV records of all\.\S+, because the option port is not set/,
+    advice: /option port/,
+    follow: (plan) => Object.assign(plan, { dns: { port: PORT } }),
+  },
+  {
+    name: "the port of another server in the listing",
+    adapters: ["dns"],
+    make: (plan) => Object.assign(plan, { dns: { port: 8080 } }),
+    cause: /This node is \S+:7337\..*Listed: \S+:8080/,
+    advice: /No listed address has led to this node/,
+    follow: (plan) => Object.assign(plan, { dns: { port: PORT } }),
   },
   {
     name: "a wrong token",

@@ -44,8 +44,9 @@ export function isProblem({ severity }: Finding): boolean {
 
 /** The verdict if no finding is a problem. */
 export function allClear(findings: readonly Finding[]): string {
-  const crashes = findings.find(({ code }) => code === "RECENT_CRASHES");
-  return crashes === undefined ? "Nothing is wrong." : `The cluster works now, but ${crashes.what}`;
+  const [first, ...others] = findings.filter(({ code }) => code === "LISTED_NOT_JOINED" || code === "RECENT_CRASHES");
+  if (first === undefined) return "Nothing is wrong.";
+  return [`The cluster works now, but ${first.what}`, ...others.map(({ what }) => what)].join(" ");
 }
 
 function findingsText(

@@ -37,6 +37,14 @@ describe("rollcall explain", () => {
     expect([code, err]).toEqual([1, expect.stringContaining('"10.0.0.9:7337" is not a member of this cluster')]);
   });
 
+  it("names listed addresses that have not joined in its verdict, and still exits with 0", async () => {
+    const unreached = { addresses: ["10.0.0.8:7001", "10.0.0.8:7002"], message: "Each attempt has failed." };
+    const { code, out } = await explainWith(() => ({ unreached }));
+    const verdict = "The cluster works now, but 10.0.0.8:7001 and 10.0.0.8:7002 are listed, and have not joined.";
+    expect([code, out.replaceAll(/\s+/g, " ")]).toEqual([0, expect.stringContaining(verdict)]);
+    expect(out).toContain("LISTED_NOT_JOINED");
+  });
+
   it("says what is wrong and what to do, and exits with 1", async () => {
     const { code, out } = await explainWith(({ failureDetector, members }) => ({
       members: [...members, { node: OTHER, status: "up", reachability: "unreachable" }],

@@ -1,7 +1,7 @@
 import { formatEndpoint } from "@rollcall/core";
 import { describeWithCauses, redacted } from "@rollcall/core/internal";
 import type { UsedBackend } from "../backend/use-backend.js";
-import { joinAdvice } from "../node/join-diagnosis.js";
+import { joinAdvice } from "../joining/join-diagnosis.js";
 import type { RunningNode } from "../node/running-node.js";
 import type { ClusterExplanation } from "./cluster-explanation.js";
 
@@ -26,6 +26,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
   const losses = node.losses.explain();
   const join = scheduler.explain();
   const advice = joinAdvice(node, join);
+  const unreached = node.joinWarnings.explain(join);
   const shared = node.sharedAddress.explain(join.members < 2);
   const sharedServices = node.sharedService.explain();
   const message = `${join.situation.message} ${shared?.message}`;
@@ -47,6 +48,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     ...(shell.clients.size > 0 && { clients: shell.clients.size }),
     join: shared === undefined ? join : { ...join, situation: { ...join.situation, message } },
     ...(advice && { joinAdvice: advice }),
+    ...(unreached && { unreached }),
     failureDetector: detector.explain(),
     actors: actors.running?.explain(),
     changes: node.changes.explain(),

@@ -1,5 +1,5 @@
 import type { ActorHost } from "@rollcall/actors/host";
-import { type Clock, formatEndpoint, type Timer } from "@rollcall/core";
+import { formatEndpoint } from "@rollcall/core";
 import { TurnScheduler } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
@@ -19,6 +19,8 @@ import { SelfAnnouncement } from "../address/self-announcement.js";
 import { SharedAddress } from "../address/shared-address.js";
 import { SharedService } from "../address/shared-service.js";
 import type { UsedBackend } from "../backend/use-backend.js";
+import { denialOf, hasRefusingPeer } from "../joining/join-diagnosis.js";
+import { JoinWarnings } from "../joining/join-warnings.js";
 import { noLease } from "../lease/lease.js";
 import type { NodeLeases } from "../lease/node-leases.js";
 import type { ClusterSettings } from "../settings.js";
@@ -27,16 +29,12 @@ import { requireRecordToSuspend } from "../validate-settings.js";
 import { ClusterEvents } from "./cluster-events.js";
 import { listenEarly } from "./early-listener.js";
 import { hostActors } from "./host-actors.js";
-import { denialOf, hasRefusingPeer, warnIfAlone } from "./join-diagnosis.js";
 import { LostMembers } from "./lost-members.js";
 import { NodeEnding, type Termination } from "./node-ending.js";
 import { ownProcess } from "./own-process.js";
 import { type PreparedNode, prepareNode } from "./prepare-node.js";
 import { RecentChanges } from "./recent-changes.js";
 import type { Stopping } from "./stopping.js";
-
-/** Time after which a node that is still joining logs why, in milliseconds. */
-const LONG_JOINING_MS = 5_000;
 
 /** The parts of one node. Connects and starts them. {@link NodeEnding} ends them. */
 export class RunningNode {
@@ -50,6 +48,8 @@ export class RunningNode {
   /** @internal */
   readonly losses: LostMembers;
   readonly scheduler: JoinScheduler;
+  /** @internal */
+  readonly joinWarnings: JoinWarnings;
   readonly announcement: SelfAnnouncement;
   readonly sharedAddress: SharedAddress;
   readonly sharedService: SharedService;
@@ -65,13 +65,11 @@ export class RunningNode {
   /** Resolves when the node has ended and released its resources. Never rejects. */
   readonly terminated: Promise<Termination>;
   readonly stopping: Stopping;
-  readonly #clock: Clock;
   readonly #logger: Logger;
   /** Whether the listings are those of the backend. No other discovery may waive the generated secret. */
   readonly #listsBackend: boolean;
   readonly #ending: NodeEnding;
   readonly #testWorkers: TestWorkers | undefined;
-  #reminder: Timer | undefined;
 
   /** Resolves when the node listens. */
   static async start(name: string, settings: ClusterSettings, backend?: UsedBackend): Promise<RunningNode> {
@@ -131,9 +129,9 @@ export class RunningNode {
     this.backend = parts.backend;
     this.addressWatch = addressWatch;
     this.transport = transport;
-    this.#clock = clock;
     this.#logger = logger;
-    this.#ending = new NodeEnding(this, parts, listener, () => this.#reminder?.cancel());
+    this.joinWarnings = new JoinWarnings(this, parts);
+    this.#ending = new NodeEnding(this, parts, listener, () => this.joinWarnings.stop());
     this.terminated = this.#ending.terminated;
     const isSurvived = () =>
       [...this.shell.core.table.members()].some((it) => it.status === "up" && it.node.id !== self.id);
@@ -257,20 +255,14 @@ export class RunningNode {
     this.leases?.start();
     this.addressWatch?.start(() => this.#addressReplaced());
     this.scheduler.start((listing) => {
+      this.joinWarnings.listingChanged();
       this.sharedAddress.listed(listing);
       this.sharedService.listed(listing);
       this.#testWorkers?.listed(listing);
       if (this.#listsBackend) this.protection.access?.listed(listing);
       if (this.settings.formation.stableMs > 0) this.shell.core.listingChanged();
     });
-    this.#remindLater(new Set());
-  }
-
-  #remindLater(warned: Set<string>): void {
-    this.#reminder = this.#clock.schedule(LONG_JOINING_MS, () => {
-      warnIfAlone(this, this.#logger, warned);
-      if (this.situation.code === "NOBODY_FOUND") this.#remindLater(warned);
-    });
+    this.joinWarnings.start();
   }
 
   /** Downs this node after the machine's address has changed, but only if a restart follows and picks the new address. */
@@ -286,6 +278,7 @@ export class RunningNode {
     if (!this.settings.client) this.leases?.fences?.changed(change);
     this.actors.running?.changed(change);
     this.#testWorkers?.check();
+    if (change.kind === "membership") this.joinWarnings.sawMember(formatEndpoint(change.member.node));
     if (change.kind === "leadership") {
       this.#logger.info({ leader: change.to?.node.toString() }, "leader changed");
       return;

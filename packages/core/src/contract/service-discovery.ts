@@ -97,6 +97,12 @@ export interface ServiceDiscovery extends Partial<AsyncDisposable> {
    */
   addressHints?(request: { readonly port: number; readonly signal: AbortSignal }): AddressHints | Promise<AddressHints>;
 
+  /**
+   * Says what a lookup asks of which registry, for the warning of a node that finds no cluster. It completes the sentence
+   * "It asks …", as in `the Consul agent at 127.0.0.1:8500 for the service orders`. Default: the `name`.
+   */
+  describeQuery?(): string;
+
   /** Ends all subscriptions and announcements of this object. Idempotent, also before the first use. */
   [Symbol.asyncDispose]?(): Promise<void>;
 }

@@ -146,6 +146,7 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
     },
     addressHints: (request) =>
       definition.addressHints ? uses.during({ ...request }, () => definition.addressHints?.(request) ?? {}) : {},
+    ...(definition.describeQuery && { describeQuery: definition.describeQuery.bind(definition) }),
     ...(announce && { announce: announceWith(definition, announce, sessions, uses, clock, timeoutMs) }),
     [Symbol.asyncDispose]: () =>
       sessions.dispose(async () => {

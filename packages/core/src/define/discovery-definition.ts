@@ -56,7 +56,7 @@ export interface Registration {
  *   `appendTo(instances)`.
  * - knows where the node runs, add `addressHints`, for nodes with `host: "auto"`.
  */
-export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHints"> {
+export interface DiscoveryDefinition extends Pick<ServiceDiscovery, "addressHints" | "describeQuery"> {
   /** Mechanism and service, such as `consul(orders)`. */
   readonly name: string;
   /** Reads the current listing. Without `subscribe`, subscriptions poll it. */

@@ -34,6 +34,7 @@ export function joinFindings(clusterReport: ClusterReport): Finding[] {
     ...leaderless(clusterReport),
     ...others.flatMap((report) => notUp(report, isStarting(report) ? "notice" : "warning")),
     ...(cause === "REJECTED" ? [] : refused(clusterReport)),
+    ...(cause === undefined ? unreached(clusterReport) : []),
   ];
 }
 
@@ -139,6 +140,27 @@ function refused(clusterReport: ClusterReport): Finding[] {
     const what = `${outsiders.length === 1 ? "A node" : "Nodes"} at ${addresses} cannot join: ${why}.`;
     return { code: "NODE_CANNOT_JOIN", severity: "warning", what, todo: outsiders[0]?.todo ?? "" };
   });
+}
+
+/** A notice, because a spare address in a static list is ordinary. A refused node has a finding of its own. */
+function unreached(clusterReport: ClusterReport): Finding[] {
+  const { cluster, reports } = clusterReport;
+  const known = [
+    ...cluster.members.map(({ node }) => addressOf(node)),
+    ...findRefused(clusterReport).map(({ address }) => address),
+  ];
+  const all = reports.flatMap(({ explanation }) => explanation?.unreached ?? []);
+  const addresses = [...new Set(all.flatMap(({ addresses }) => addresses)).difference(new Set(known))].sort();
+  if (addresses.length === 0) return [];
+  return [
+    {
+      code: "LISTED_NOT_JOINED",
+      severity: "notice",
+      what: `${enumerate(addresses)} ${addresses.length === 1 ? "is listed, and has" : "are listed, and have"} not joined.`,
+      todo: "If nodes run there, they may have formed a second cluster: open their ports in the firewall, and check the listed ports. Otherwise do nothing, or remove the addresses from the listing.",
+      more: all.find((each) => each.addresses.includes(addresses[0] as string))?.message,
+    },
+  ];
 }
 
 /** Members that cannot read the registry, or register in it. An outage causes both, and is one finding. */

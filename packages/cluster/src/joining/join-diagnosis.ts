@@ -1,32 +1,21 @@
 /** Why a node does not get into its cluster. */
 
 import type { JoinExplanation } from "@rollcall/join/scheduler";
-import type { Logger } from "@rollcall/membership";
 import { hostAdvice, isLoopback } from "@rollcall/membership/internal";
-import type { NodeParts } from "./node-parts.js";
+import type { NodeParts } from "../node/node-parts.js";
 
 /** The failures of a join that a running node with other credentials causes. */
 const REFUSING = /^(UNAUTHENTICATED|CERTIFICATE_REFUSED|NOT_ADMITTED|HANDSHAKE_FAILED|TLS_.*)$/;
 const NO_DISCOVERY_ADVICE =
   "set settings.discovery. Only if there will be no other node, set settings.leadership.minimumMembers = 1 to run this one alone";
+const READINESS_ADVICE =
+  "If a platform makes the listing, it has to list nodes that are not ready yet, as with publishNotReadyAddresses in Kubernetes";
 const MULTICAST_ADVICE =
-  "mDNS needs multicast on one network: open UDP port 5353, and give containers the network of their machine. Most clouds have no multicast, so use another adapter there";
+  "mDNS needs multicast on one network: open UDP port 5353, give containers the network of their machine, and then restart the nodes, because they ask ever more rarely. Most clouds have no multicast, so use another adapter there";
 
-/**
- * Warns if the node is not up, or has formed a cluster without the listed nodes.
- *
- * @param warned the join situations of earlier warnings. A further warning needs another situation, and advice
- */
-export function warnIfAlone(node: NodeParts, logger: Logger, warned: Set<string>): void {
-  const explanation = node.scheduler.explain();
-  const { code, message } = explanation.situation;
-  const advice = joinAdvice(node, explanation);
-  if (warned.has(code) || (warned.size > 0 && advice === undefined)) return;
-  warned.add(code);
-  const details = { join: message, ...(advice && { advice }) };
-  if (node.shell.core.self?.status === "joining") {
-    logger.warn({ situation: node.situation.message, ...details }, "this node is not up yet");
-  } else if (advice !== undefined) logger.warn(details, "this node has formed a cluster without the listed nodes");
+/** A lease rules out a second cluster, and the last member of a larger cluster has made no mistake. */
+export function mayBeSplit({ leases, shell }: NodeParts): boolean {
+  return leases?.formation === undefined && shell.core.table.lastUpNumber <= 1;
 }
 
 /**
@@ -34,26 +23,28 @@ export function warnIfAlone(node: NodeParts, logger: Logger, warned: Set<string>
  * discovery says that. A node with a discovery is never told to run alone: each machine would become a cluster.
  */
 export function joinAdvice(node: NodeParts, { situation, discovery, endpoints }: JoinExplanation): string | undefined {
-  const { self, settings, sharedAddress, shell } = node;
+  const { self, settings, sharedAddress } = node;
   const needsPeer = node.situation.code === "NOBODY_FOUND";
-  // A lease rules out a second cluster, and the last member of a larger cluster has made no mistake.
-  const mayBeSplit = node.leases?.formation === undefined && shell.core.table.lastUpNumber <= 1;
   if (settings.client || discovery?.state === "retrying") return undefined;
   if (sharedAddress.explain(situation.code !== "JOINED") || (needsPeer && sharedAddress.isDisplaced)) {
     return `another node is listed at the same address; ${sharedAddress.advice}`;
   }
-  if (situation.code === "UNREACHABLE" && (needsPeer || mayBeSplit)) return unreachableAdvice(self.host, endpoints);
+  if (situation.code === "UNREACHABLE" && (needsPeer || mayBeSplit(node)))
+    return unreachableAdvice(self.host, endpoints);
   if (!needsPeer) return undefined;
   if (situation.code === "NO_DISCOVERY") return NO_DISCOVERY_ADVICE;
   if (situation.code !== "NOTHING_LISTED" && situation.code !== "ONLY_SELF_LISTED") return undefined;
-  return unlistedAdvice(node, discovery?.name ?? "");
+  return unlistedAdvice(node, discovery?.name ?? "", situation.code === "NOTHING_LISTED");
 }
 
 /** The node cannot know why no other node is listed, so the advice has each cause that its settings allow. */
-function unlistedAdvice({ self: { host }, announcement }: NodeParts, discovery: string): string {
+function unlistedAdvice({ self: { host }, announcement }: NodeParts, discovery: string, isEmpty: boolean): string {
   const advice = ["start another node"];
   if (isLoopback(host)) advice.push(otherMachinesAdvice(host));
-  advice.push(`If another node runs, check the name in ${discovery}: all nodes have to be listed under it`);
+  advice.push(
+    `If another node runs, check the name in ${discovery}: all nodes have to be listed under it, in one registry`,
+  );
+  if (isEmpty && announcement.state === "off") advice.push(READINESS_ADVICE);
   if (discovery.includes("mdns(")) advice.push(MULTICAST_ADVICE);
   if (!isLoopback(host) && announcement.state !== "off") {
     advice.push(`Nodes with the same address (${host}) are listed as one: ${hostAdvice(host)}`);
