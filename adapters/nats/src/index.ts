@@ -9,7 +9,7 @@ import { createDiscovery } from "./discovery.js";
 import type { NatsDiscoveryOptions } from "./setup/options.js";
 
 export type { NatsAuth, Secret } from "./bus/auth.js";
-export type { NatsClient, NatsMessage } from "./bus/bus.js";
+export type { NatsClient, NatsMessage, NatsStatus } from "./bus/bus.js";
 export type { NatsTls } from "./bus/tls.js";
 export { natsAdapter } from "./description.js";
 export { NATS_DEFAULTS, type NatsDiscoveryOptions } from "./setup/options.js";

@@ -1,6 +1,7 @@
-import { connect } from "@nats-io/transport-node";
+import * as current from "@nats-io/transport-node";
 import type { DiscoveryError } from "@rollcall/core";
 import { natsDiscovery } from "@rollcall/nats";
+import * as legacy from "nats-2";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NatsServer } from "../../harness/servers/nats.ts";
 import { slowClock } from "../../harness/slow-clock.ts";
@@ -9,11 +10,22 @@ import { newNats } from "./versions.ts";
 const { program } = newNats;
 const SELF = { host: "10.0.0.7", port: 7337, id: "node-1" };
 
-async function setting(configuration = "", credentials = {}) {
+const USER = { user: "u", pass: "p" };
+const users = (permissions = "{}", password = USER.pass) =>
+  `authorization { users: [{ user: u, password: ${password}, permissions: ${permissions} }] }`;
+
+// The adapter relies on these sources of `nats` 2.29.3, in lib/nats-base-client: `toError` and `processError` in
+// protocol.js make the statuses of errors, and `connect` in nats.js does not end the statuses of a closed connection.
+const CLIENTS = [
+  { name: "@nats-io/transport-node", connect: current.connect },
+  { name: "nats 2", connect: legacy.connect },
+];
+
+async function settingWith(connect: (typeof CLIENTS)[number]["connect"], configuration = "", options = {}) {
   if (!program) throw new Error("skipped");
   const server = await NatsServer.start(program, configuration);
   onTestFinished(() => server[Symbol.asyncDispose]());
-  const client = await connect({ servers: `127.0.0.1:${server.port}`, ...credentials, reconnectTimeWait: 50 });
+  const client = await connect({ servers: `127.0.0.1:${server.port}`, ...options, reconnectTimeWait: 50 });
   onTestFinished(() => client.close());
   const short = { gatherMs: 50, settleMs: 10, answerTimeoutMs: 2500, clock: slowClock };
   const discovery = natsDiscovery({ service: "orders", client, ...short });
@@ -21,7 +33,9 @@ async function setting(configuration = "", credentials = {}) {
   return { server, client, discovery };
 }
 
-describe.skipIf(program === undefined)("a connection that the application passes in", () => {
+describe.skipIf(program === undefined).each(CLIENTS)("a connection of $name in the option client", ({ connect }) => {
+  const setting = (configuration?: string, options?: object) => settingWith(connect, configuration, options);
+
   it("is used for all operations, and stays open without our subscriptions", async () => {
     const { client, discovery } = await setting();
     const heard: string[] = [];
@@ -67,18 +81,44 @@ describe.skipIf(program === undefined)("a connection that the application passes
     const session = discovery.subscribe()[Symbol.asyncIterator]();
     await session.next();
     await client.close();
-    await expect(session.next()).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    // Without a cause, because the subscription does not wait until its next request fails.
+    const error: DiscoveryError = await session.next().catch((thrown) => thrown);
+    expect([error.code, error.cause]).toEqual(["UNAVAILABLE", undefined]);
     await expect(discovery.lookup()).rejects.toMatchObject({
       ...{ code: "UNAVAILABLE", retryable: false, message: expect.stringContaining("option client") },
     });
   });
 
+  it.each([
+    { permission: "publish", may: "publish to" },
+    { permission: "subscribe", may: "subscribe to" },
+  ])("causes FORBIDDEN without the permission to $permission", async ({ permission, may }) => {
+    const { discovery } = await setting(users(`{ ${permission}: { deny: ">" } }`), USER);
+    const forbidden = { code: "FORBIDDEN", message: expect.stringContaining(`may not ${may} "rollcall.orders.`) };
+    await expect(discovery.announce(SELF)).rejects.toMatchObject(forbidden);
+    await expect(discovery.lookup()).rejects.toMatchObject(forbidden);
+    await expect(discovery.subscribe()[Symbol.asyncIterator]().next()).rejects.toMatchObject(forbidden);
+  });
+
+  it("causes UNAVAILABLE if it exceeds the server's limit of subscriptions", async () => {
+    const { client, discovery } = await setting("max_subscriptions: 1");
+    client.subscribe("theirs", { callback: () => {} });
+    const refused = { code: "UNAVAILABLE", message: expect.stringMatching(/exceeded.*raise this limit/) };
+    await expect(discovery.announce(SELF)).rejects.toMatchObject(refused);
+    await expect(discovery.lookup()).rejects.toMatchObject(refused);
+  });
+
+  it.each([true, false])("causes UNAUTHENTICATED if its password is revoked, with reconnect: %s", async (reconnect) => {
+    const { server, discovery } = await setting(users(), { ...USER, reconnect });
+    const session = discovery.subscribe()[Symbol.asyncIterator]();
+    await session.next();
+    await server.configure(users("{}", "another"));
+    await expect(session.next()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+  });
+
   it("may have no permission for other subjects", async () => {
     const allowed = '{ publish: "rollcall.>", subscribe: "rollcall.>" }';
-    const { client, discovery } = await setting(
-      `authorization { users: [{ user: u, password: p, permissions: ${allowed} }] }`,
-      { user: "u", pass: "p" },
-    );
+    const { client, discovery } = await setting(users(allowed), USER);
     const session = discovery.subscribe()[Symbol.asyncIterator]();
     await session.next();
     client.publish("theirs", "no");

@@ -1,21 +1,31 @@
 import { type Clock, DiscoveryError } from "@rollcall/core";
 
 /**
- * The used methods of a connection of `@nats-io/transport-node`, or of another transport of that client. Any compatible
- * version is accepted.
+ * The used methods of a connection of `@nats-io/transport-node`, of another transport of that client, or of its
+ * predecessor `nats` 2.29. Any compatible version is accepted.
  */
 export interface NatsClient {
   isClosed(): boolean;
   closed(): Promise<unknown>;
   close(): Promise<void>;
   getServer(): string;
-  status(): AsyncIterable<{ readonly type: string; readonly error?: Error }>;
+  status(): AsyncIterable<NatsStatus>;
   flush(): Promise<void>;
   publish(subject: string, payload?: string, options?: { reply?: string }): void;
   subscribe(
     subject: string,
     options: { callback: (error: Error | null, message: NatsMessage) => void },
   ): { unsubscribe(): void };
+}
+
+/** The used fields of an event of a connection. */
+export interface NatsStatus {
+  readonly type: string;
+  readonly error?: Error;
+  /** With `nats` 2, the code of an error. */
+  readonly data?: unknown;
+  /** With `nats` 2, what the server has denied. */
+  readonly permissionContext?: { readonly operation: string; readonly subject: string };
 }
 
 /** The used fields of a message. */

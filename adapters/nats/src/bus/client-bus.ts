@@ -1,6 +1,8 @@
 import type { DiscoveryError } from "@rollcall/core";
 import type { Bus, BusEvents, BusMessage, NatsClient } from "./bus.js";
+import { isLegacyRefusal, legacyErrorOf } from "./legacy-errors.js";
 import { deniedError, type ErrorContext, isPermissionViolation, lostError, refusedError } from "./nats-errors.js";
+import { onClosed } from "./on-closed.js";
 
 export interface ClientBusOptions {
   readonly client: NatsClient;
@@ -21,6 +23,7 @@ export class ClientBus implements Bus {
   readonly #subscriptions: { unsubscribe(): void }[] = [];
   readonly #waiting = new Set<(error: DiscoveryError) => void>();
   readonly #statuses: ReturnType<NatsClient["status"]> & { stop?(): void };
+  readonly #ignoreClosing: () => void;
   /** Latest error from the server, which explains a following disconnect. */
   #serverError: Error | undefined;
   #over = false;
@@ -31,8 +34,8 @@ export class ClientBus implements Bus {
     this.#events = events;
     this.#statuses = options.client.status();
     void this.#watch();
-    // Only for an own client. On a shared one, a callback per bus would stay until the program closes it.
-    if (options.own) void options.client.closed().then((reason) => this.#lost(reason));
+    // The statuses do not tell the reason, and those of `nats` 2 do not end when it is closed.
+    this.#ignoreClosing = onClosed(options.client, (reason) => this.#lost(reason));
   }
 
   subscribe(subject: string, receive: (message: BusMessage) => void): void {
@@ -88,7 +91,7 @@ export class ClientBus implements Bus {
   async #watch(): Promise<void> {
     for await (const status of this.#statuses) {
       if (this.#over) return;
-      if (status.type === "error" && status.error) this.#refused(status.error);
+      if (status.type === "error") this.#refused(status.error ?? legacyErrorOf(status));
       // An own client reports the reason in `closed`.
       if (status.type === "disconnect" && !this.#options.own) break;
     }
@@ -104,7 +107,8 @@ export class ClientBus implements Bus {
     this.#serverError = error;
     // Such as "maximum subscriptions exceeded": the connection continues without that subscription. On a shared
     // client the error may concern another part of the program, unless a request of this bus is pending.
-    if (/exceeded|invalid/i.test(error.message) && (own || this.#waiting.size > 0)) {
+    const isRefusal = isLegacyRefusal(error) || /exceeded|invalid/i.test(error.message);
+    if (isRefusal && (own || this.#waiting.size > 0)) {
       this.#events.denied(refusedError(error, context));
     }
   }
@@ -119,6 +123,7 @@ export class ClientBus implements Bus {
   #finish(error: DiscoveryError): void {
     this.#over = true;
     this.#statuses.stop?.();
+    this.#ignoreClosing();
     for (const subscription of this.#subscriptions.splice(0)) subscription.unsubscribe();
     for (const reject of this.#waiting) reject(error);
     this.#waiting.clear();

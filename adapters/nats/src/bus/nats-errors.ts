@@ -1,4 +1,5 @@
 import { DiscoveryError, type DiscoveryErrorCode, isDiscoveryError } from "@rollcall/core";
+import { isLegacyAuthError } from "./legacy-errors.js";
 
 // Errors are recognised by name, because a given client may come from another copy of the package.
 const AUTH_ERRORS = ["AuthorizationError", "UserAuthenticationExpiredError"];
@@ -94,7 +95,7 @@ export function refusedError(refused: Error, context: ErrorContext): DiscoveryEr
 }
 
 function authError(cause: Error, context: ErrorContext): DiscoveryError | undefined {
-  if (!AUTH_ERRORS.includes(cause.name)) return undefined;
+  if (!AUTH_ERRORS.includes(cause.name) && !isLegacyAuthError(cause)) return undefined;
   const what = `${context.server} rejects ${context.credentials} (${cause.message})`;
   return made("UNAUTHENTICATED", what, "correct the option auth or the server's users", context, cause);
 }

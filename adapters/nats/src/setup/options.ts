@@ -49,8 +49,9 @@ export interface NatsDiscoveryOptions extends AdapterOptions {
   /** Requires TLS. `{}` trusts the CAs that Node.js trusts. Default: TLS if the server offers it. */
   readonly tls?: NatsTls;
   /**
-   * Connection to use instead of new ones, as `connect` of `@nats-io/transport-node` returns it. The adapter removes
-   * its subscriptions and leaves the connection open. Excludes `url`, `auth` and `tls`. Default: none.
+   * Connection to use instead of new ones, as `connect` of `@nats-io/transport-node` or of its predecessor `nats`
+   * 2.29 returns it. The adapter removes its subscriptions and leaves the connection open. Excludes `url`, `auth` and
+   * `tls`. Default: none.
    */
   readonly client?: NatsClient;
   /**
