@@ -116,6 +116,16 @@ describe.skipIf(program === undefined).each(CLIENTS)("a connection of $name in t
     await expect(session.next()).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
   });
 
+  it("keeps an announcement when a query has no reply subject", async () => {
+    const { client, discovery } = await setting();
+    const problems: DiscoveryError[] = [];
+    await discovery.announce(SELF, { report: (problem) => problems.push(problem) });
+    client.publish("rollcall.orders.who", '{"v":1}');
+    await client.flush();
+    expect(await discovery.lookup()).toEqual([SELF]);
+    expect(problems).toEqual([]);
+  });
+
   it("may have no permission for other subjects", async () => {
     const allowed = '{ publish: "rollcall.>", subscribe: "rollcall.>" }';
     const { client, discovery } = await setting(users(allowed), USER);

@@ -44,7 +44,9 @@ export class ClientBus implements Bus {
       callback: (error, message) => {
         // The status stream reports denied subjects, including those of `publish`.
         if (error || this.#over) return;
-        receive({ data: message.data, reply: message.reply, noSubscribers: message.headers?.code === 503 });
+        // The client gives an empty string if there is no reply subject.
+        const reply = message.reply || undefined;
+        receive({ data: message.data, reply, noSubscribers: message.headers?.code === 503 });
       },
     });
     this.#subscriptions.push(subscription);
