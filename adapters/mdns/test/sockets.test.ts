@@ -57,6 +57,18 @@ describe("real sockets", () => {
     await looking;
   });
 
+  it("a lookup that cannot send because of EHOSTUNREACH names the permission of macOS", async () => {
+    const refusal = Object.assign(new Error("send EHOSTUNREACH 224.0.0.251"), { code: "EHOSTUNREACH" });
+    const sending = vi.spyOn(Socket.prototype, "send").mockImplementation((...values: unknown[]) => {
+      process.nextTick(values.at(-1) as (error: Error) => void, refusal);
+    });
+    onTestFinished(() => sending.mockRestore());
+    await expect(discovery().lookup()).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      message: expect.stringMatching(/EHOSTUNREACH.*macOS.*"Local Network"/),
+    });
+  });
+
   /** The number of answers to a query with a forged source. */
   async function answersFor(from: { readonly address: string; readonly port: number }): Promise<number> {
     const binding = vi.spyOn(Socket.prototype, "bind");

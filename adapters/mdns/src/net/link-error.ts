@@ -7,6 +7,10 @@ const ADVICE: Readonly<Record<string, string>> = Object.freeze({
   ENODEV: "the interface does not support multicast: choose others with the option interfaces",
   EADDRNOTAVAIL: "the interface has no such address: choose others with the option interfaces",
   ENETUNREACH: "the interface has no route for multicast",
+  // macOS 15 and later refuse local traffic with this code (Apple's technote TN3179).
+  EHOSTUNREACH:
+    'on macOS, give the app that starts Node.js the permission "Local Network" in System Settings > Privacy & Security. ' +
+    "Otherwise, check that the interface has a route for multicast",
   ENETDOWN: "the interface is down",
   ENOBUFS: "the system is out of network buffers, or multicast memberships (igmp_max_memberships)",
 });
