@@ -18,6 +18,7 @@ const CANNOT = {
   ids: "the records have no place for an id",
   door: "queries use UDP",
   credentials: "name servers ask for none",
+  otherServices: "the name server selects the records by their name",
 } as const;
 
 /** Records in memory, served on real sockets. `integration/adapters/dns` runs the suite with real name servers. */

@@ -34,16 +34,24 @@ discoveryConformance(runner, {
   async open() {
     const service = `c${++places}`;
     const others = new RawResponder(service, port);
+    const responders = [others];
     return {
       create: (pass) => mdnsDiscovery(pass({ ...shared, service })),
       createUnknown: (pass) => mdnsDiscovery(pass({ ...shared, service: `u${places}` })),
       add: (instance) => others.add(instance),
+      addToOtherService(instance, rename) {
+        const responder = new RawResponder(rename(service), port);
+        responders.push(responder);
+        return responder.add(instance);
+      },
       remove: (instance) => others.remove(instance),
       addMalformed: () => others.add({ host: "10.77.99.99", port: 0 }, "malformed"),
       addDuplicate: ({ host, port: samePort }) => others.add({ host, port: samePort }, "duplicate"),
       reorder: () => others.reverse(),
       forget: (instance) => others.forget(instance),
-      dispose: () => others.close(),
+      async dispose() {
+        for (const responder of responders) await responder.close();
+      },
     };
   },
 });

@@ -44,6 +44,7 @@ for (const [create, kind, without] of [
         createUnknown: (pass) => create(pass(optionsFor("unknown"))),
         createWithPassword: (pass, password) => create(pass(optionsFor(service, password))),
         add: (instance) => server.put(service, [instance]),
+        addToOtherService: (instance, rename) => server.put(rename(service), [instance]),
         remove: (instance) => server.remove(service, [instance]),
         addMalformed: () => server.put(service, [{ id: "malformed", host: "not a host", port: 0 }]),
         addDuplicate: (instance) => server.put(service, [{ ...instance, id: "another" }]),

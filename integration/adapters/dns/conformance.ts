@@ -30,6 +30,7 @@ export async function dnsConformance(runner: ConformanceRunner, { name, start }:
       ids: "the records contain no id",
       door: "queries use UDP",
       credentials: "the servers ask for none",
+      otherServices: "the name server selects the records by their name",
       metadata: "the records contain only priority, weight, port and target",
     },
     open() {

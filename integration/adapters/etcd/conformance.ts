@@ -55,6 +55,7 @@ export async function etcdConformance(
         create: (pass) => create(service, pass),
         createUnknown: (pass) => create(`u${places}`, pass),
         add: (instance) => client.put(service, [instance]),
+        addToOtherService: (instance, rename) => client.put(rename(service), [instance]),
         remove: (instance) => client.remove(service, [instance]),
         addMalformed: () => client.putText(service, "malformed", "{"),
         addDuplicate: ({ host, port }) => client.put(service, [{ host, port, id: "duplicate" }]),

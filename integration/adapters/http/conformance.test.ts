@@ -41,6 +41,7 @@ for (const { create, name, start, without } of nginx ? listRegistries(nginx) : [
           return create(pass(server.options(service, { port: door.port, account })));
         },
         add: (instance) => server.put(service, [instance]),
+        addToOtherService: (instance, rename) => server.put(rename(service), [instance]),
         remove: (instance) => server.remove(service, [instance]),
         addMalformed: () => server.put(service, [{ host: "10.77.99.99", port: 0 }]),
         addDuplicate: (instance) => server.write(service, [...server.entries(service), { ...instance, id: "another" }]),

@@ -41,6 +41,7 @@ export async function natsConformance(
         create: (pass) => natsDiscovery(pass({ service, ...short })),
         createUnknown: (pass) => natsDiscovery(pass({ service: `u${places}`, ...short })),
         add: (instance) => peers.put(service, [instance]),
+        addToOtherService: (instance, rename) => peers.put(rename(service), [instance]),
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         addDuplicate: ({ host, port }) => peers.put(service, [{ host, port, id: "duplicate" }]),

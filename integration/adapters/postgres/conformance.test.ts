@@ -36,6 +36,7 @@ if (postgres) {
         createUnknown: (pass) => postgresDiscovery(pass(optionsFor(ADMIN.secret, "-unknown"))),
         createWithPassword: (pass, password) => postgresDiscovery(pass(optionsFor(password))),
         add: (instance) => peers.put(service, [instance]),
+        addToOtherService: (instance, rename) => peers.put(rename(service), [instance]),
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         forget: (instance) => peers.remove(service, [instance]),

@@ -38,6 +38,7 @@ export async function redisConformance(runner: ConformanceRunner, { name, progra
         createUnknown: (pass) => redisDiscovery(pass(optionsFor(PASSWORD, "-unknown"))),
         createWithPassword: (pass, password) => redisDiscovery(pass(optionsFor(password))),
         add: (instance) => peers.put(service, [instance]),
+        addToOtherService: (instance, rename) => peers.put(rename(service), [instance]),
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         addDuplicate: ({ host, port }) => peers.put(service, [{ host, port, id: "duplicate" }], "another name"),

@@ -14,6 +14,7 @@ export const CAPABILITIES = Object.freeze({
   order: "the backend has reorder()",
   forget: "the backend has forget()",
   unknownService: "the backend has createUnknown(), and the mechanism returns an empty listing for it",
+  otherServices: "the backend has addToOtherService()",
   ids: "listings contain the registered ids",
   metadata: "listings contain the registered metadata",
   ipv6: "an instance can have an IPv6 address",
@@ -50,6 +51,12 @@ export const CLAIMED_CAPABILITIES: readonly Capability[] = [
   "rotation",
   "failover",
 ];
+
+/**
+ * A correct adapter fails the cases of these capabilities if its mechanism lacks them. So each failure of such a case
+ * names the entry of `without`.
+ */
+export const MECHANISM_CAPABILITIES: readonly Capability[] = ["takeover", "ports", "ipv6", "silence", "connecting"];
 
 /** Thrown by a case that needs something that harnesses of earlier releases do not have. It counts as skipped. */
 export class MissingCapability extends Error {

@@ -33,6 +33,11 @@ export interface ConformanceBackend extends RefusingBackend<TestedDiscovery> {
   /** Creates a discovery for a service that was never registered. Needs `unknownService`. */
   createUnknown?(pass: PassOptions): Awaitable<TestedDiscovery>;
   /**
+   * Registers an instance of another service. `rename` makes its name from that of the case's service, such as
+   * `orders-cluster` from `orders`. Needs `otherServices`.
+   */
+  addToOtherService?(instance: ServiceInstance, rename: (service: string) => string): Awaitable<void>;
+  /**
    * Creates a discovery with this wrong password, token or key. Needs `credentials`, and a backend that checks them.
    */
   createWithPassword?(pass: PassOptions, password: string): Awaitable<TestedDiscovery>;

@@ -50,6 +50,7 @@ export function consulHarness(
       await door.open(); // the suite closes it after each case
       const service = `orders-${++places}`;
       const raw = new RawConsul(consul.directUrl, service, consul.token);
+      const others: RawConsul[] = [];
       const shared = {
         // A silent agent is noticed after waitMs and a time-out.
         ...{ url: `http://${door.host}:${door.port}`, timeoutMs: 3000, waitMs: 4000, ttlMs, checkIntervalMs: 50 },
@@ -62,11 +63,18 @@ export function consulHarness(
         createUnknown: (pass) => consulDiscovery(pass({ ...shared, service: `${service}-unknown` })),
         createWithPassword: (pass, token) => consulDiscovery(pass({ ...shared, service, token })),
         add: (instance) => raw.register(rawId(instance), instance),
+        addToOtherService(instance, rename) {
+          const other = new RawConsul(consul.directUrl, rename(service), consul.token);
+          others.push(other);
+          return other.register(rawId(instance), instance);
+        },
         remove: (instance) => raw.deregister(rawId(instance)),
         addMalformed: () => raw.register("malformed", { host: "10.77.99.99", port: 0 }),
         addDuplicate: ({ host, port }) => raw.register("duplicate", { host, port }),
         forget: ({ id }) => raw.deregister(`${service}:${id}`),
-        dispose: () => raw.clear(),
+        async dispose() {
+          for (const each of [raw, ...others]) await each.clear();
+        },
       };
       return complete(backend, consul);
     },

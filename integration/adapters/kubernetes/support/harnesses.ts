@@ -98,7 +98,7 @@ function harness(
     has: ["idle", "options"],
     settleMs: 30_000,
     quietMs: 400,
-    without: { ...CANNOT_ANNOUNCE, ...without },
+    without: { ...CANNOT_ANNOUNCE, otherServices: "the API server selects the objects by their labels", ...without },
     async open() {
       server ??= start();
       const running = await server;

@@ -1,4 +1,12 @@
-import { type Capability, CLAIMED_CAPABILITIES, claimAdvice, MissingCapability } from "../capability.js";
+import { AssertionError } from "node:assert";
+import {
+  CAPABILITIES,
+  type Capability,
+  CLAIMED_CAPABILITIES,
+  claimAdvice,
+  MECHANISM_CAPABILITIES,
+  MissingCapability,
+} from "../capability.js";
 import { type ConformanceHarness, checkHarness, type Timing } from "../harness.js";
 import { type ConformanceRunner, checkRunner, defineSuite, type Skipped } from "../runner.js";
 import { outcome, within } from "../verdict.js";
@@ -57,6 +65,18 @@ function requireClaims({ needs }: ConformanceCase, { has = [] }: ConformanceHarn
   throw new MissingCapability(unclaimed, claimAdvice(unclaimed));
 }
 
+/** Adds to a failure how to skip the case, if the mechanism may be the cause. */
+function addSkipAdvice(error: unknown, { needs }: ConformanceCase): void {
+  const need = needs.find((each) => MECHANISM_CAPABILITIES.includes(each));
+  if (need === undefined || !(error instanceof AssertionError)) return;
+  const { message, stack = "" } = error;
+  error.message =
+    `${message} This case assumes that ${CAPABILITIES[need]}. ` +
+    `If the mechanism cannot do that, give the reason in without.${need} of the harness.`;
+  // Some runners print only the stack.
+  error.stack = stack.replace(message, () => error.message);
+}
+
 async function runCase(one: ConformanceCase, harness: ConformanceHarness, timing: Timing, limitMs: number) {
   const opening = CaseContext.open(harness, timing);
   const context = await within(opening, limitMs, `open() of harness ${JSON.stringify(harness.name)} did not resolve`);
@@ -70,6 +90,7 @@ async function runCase(one: ConformanceCase, harness: ConformanceHarness, timing
   } catch (error) {
     // A failure of the cleanup would hide that of the case.
     await outcome(context.close(), limitMs);
+    addSkipAdvice(error, one);
     throw error;
   }
   await within(context.close(), limitMs, "dispose() of the harness's backend did not resolve");

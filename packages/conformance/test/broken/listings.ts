@@ -121,7 +121,7 @@ export const listings: readonly BrokenAdapter[] = [
       return Object.freeze([...byHost.values()]);
     }),
     rejectedBy: "two ports of one host are listed as two instances",
-    says: /tell instances apart by host and port/,
+    says: /tell instances apart by host and port.*without\.ports/,
   },
   {
     that: "loses ids",
@@ -150,7 +150,7 @@ export const listings: readonly BrokenAdapter[] = [
       host: instance.host.includes(":") ? `[${instance.host}]` : instance.host,
     })),
     rejectedBy: "an IPv6 address is listed without brackets",
-    says: /was listed as "\[fd00:77::1\]": leave brackets to formatEndpoint/,
+    says: /was listed as "\[fd00:77::1\]": leave brackets to formatEndpoint.*without\.ipv6/,
     also: ["an announced IPv6 address is listed unchanged"],
   },
   {

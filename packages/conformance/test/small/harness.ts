@@ -40,6 +40,11 @@ export function smallHarness(
         create: (pass) => create(pass({ ...options, timeoutMs: 3_000, ttlMs: 5_000, renewMs: 100 })),
         createUnknown: (pass) => create(pass({ ...options, service: "unknown" })),
         add: (instance) => put(formatEndpoint(instance), instance),
+        addToOtherService: async (instance, rename) => {
+          const service = rename(access.service);
+          const value = { ...instance, service };
+          await new SmallAdapter({ ...access, service }).send({ op: "put", key: formatEndpoint(instance), value });
+        },
         remove: (instance) => registry.unregister(instance),
         forget: (instance) => registry.unregister(instance),
         addMalformed: () => put("malformed", { host: 7 }),

@@ -25,6 +25,28 @@ const mutant = (that: string, kind: new (options: SmallOptions) => SmallAdapter,
 const EXPIRY = "the instance of a killed node is removed by the registry, and that of a running node is not";
 const ANY_STEP = "announce leaves nothing registered if its signal aborts at any step of the first registration";
 
+const SIMILAR = "a listing leaves out services with similar names";
+
+/** Reads the records of all services, and selects among them. @param matches gets the number of earlier listings */
+function selecting(matches: (name: string, wanted: string, earlier: number) => boolean) {
+  return class extends SmallAdapter {
+    override connect(signal?: AbortSignal) {
+      return new Connection({ ...this.options, service: "" }, signal);
+    }
+    override async lookup(request: SessionRequest) {
+      return this.select(await super.lookup(request), 0);
+    }
+    override async *subscribe(request: SessionRequest) {
+      let earlier = 0;
+      for await (const records of super.subscribe(request)) yield this.select(records, earlier++);
+    }
+    select(records: InstanceLike[], earlier: number) {
+      const wanted = this.options.service;
+      return records.filter((record) => matches((record as { service?: string }).service ?? wanted, wanted, earlier));
+    }
+  };
+}
+
 /** Greets the server on each connection before it sends the request, as a client with TLS or a login does. */
 class GreetingAdapter extends SmallAdapter {
   override async send(request: object, signal?: AbortSignal) {
@@ -101,6 +123,24 @@ export const mutants: readonly Mutant[] = [
     },
     "an unknown service has an empty listing",
     /list only the instances of the service that the options name/,
+  ),
+  mutant(
+    "compares the start of the service's name",
+    selecting((name, wanted) => name.startsWith(wanted)),
+    SIMILAR,
+    /like "orders-cluster" as an instance of "orders": compare the whole name/,
+  ),
+  mutant(
+    "compares the end of the service's name",
+    selecting((name, wanted) => name.endsWith(wanted)),
+    SIMILAR,
+    /like "eu-orders" as an instance of "orders": compare the whole name/,
+  ),
+  mutant(
+    "watches the start of the service's name",
+    selecting((name, wanted, earlier) => (earlier === 0 ? name === wanted : name.startsWith(wanted))),
+    SIMILAR,
+    /follow the changes of this service alone/,
   ),
   mutant(
     "does not notice a silent server",

@@ -11,6 +11,7 @@ export const WITHOUT = {
   silence: "the registry has no connections that could be silent",
   expiry: "records do not expire",
   credentials: "the registry has no passwords",
+  otherServices: "each service has its own registry",
 } as const;
 
 /** A harness with nearly all capabilities. It tests adapters created by `make` with an in-process registry. */

@@ -24,9 +24,9 @@ const harness: ConformanceHarness = {
   },
   async open() {
     const service = `orders-${++services}`;
-    const write = async (method: string, key: string, record?: object) => {
+    const write = async (method: string, key: string, record?: object, ofService = service) => {
       const body = record && JSON.stringify(record);
-      const { ok } = await fetch(`http://127.0.0.1:${port}/services/${service}/${key}`, { method, body });
+      const { ok } = await fetch(`http://127.0.0.1:${port}/services/${ofService}/${key}`, { method, body });
       if (!ok) throw new Error(`The registry refuses to ${method} ${key}.`);
     };
     const remove = (instance: ServiceInstance) => write("DELETE", formatEndpoint(instance));
@@ -36,9 +36,10 @@ const harness: ConformanceHarness = {
     return {
       door,
       create: (pass) => myRegistryDiscovery(pass(options)),
-      createUnknown: (pass) => myRegistryDiscovery(pass({ ...options, service: "unknown" })),
+      createUnknown: (pass) => myRegistryDiscovery(pass({ ...options, service: `${service}-unknown` })),
       createWithPassword: (pass, token) => myRegistryDiscovery(pass({ ...options, token })),
       add: (instance) => write("PUT", formatEndpoint(instance), instance),
+      addToOtherService: (instance, rename) => write("PUT", formatEndpoint(instance), instance, rename(service)),
       remove,
       forget: remove,
       addDuplicate: (instance) => write("PUT", "duplicate", { ...instance, id: "duplicate" }),

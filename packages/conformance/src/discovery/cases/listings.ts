@@ -1,8 +1,11 @@
-import { isHost, isIPv6, isPort, type Listing } from "@rollcall/core";
+import { isHost, isIPv6, isPort, type Listing, type ServiceInstance } from "@rollcall/core";
 import { check, fail, find, samePlaces, show } from "../../verdict.js";
-import { group } from "../context/case-context.js";
+import { type CaseContext, group } from "../context/case-context.js";
 
 const FIRST = "yield the complete current listing before waiting for changes";
+const WHOLE_NAME = "compare the whole name of the service, and end a key prefix with a separator";
+/** Names that a comparison by prefix, suffix or substring takes for the name of the service. */
+const SIMILAR_NAMES = [(service: string) => `${service}-cluster`, (service: string) => `eu-${service}`];
 
 /** The content of listings. */
 export const listings = group("listings", (it) => {
@@ -31,6 +34,26 @@ export const listings = group("listings", (it) => {
     check(subscribed.length === 0, `the first listing of an unknown service was ${show(subscribed)}: ${others}.`);
     const lookedUp = await discovery.lookup();
     check(lookedUp.length === 0, `the lookup of an unknown service returned ${show(lookedUp)}: ${others}.`);
+  });
+
+  it("a listing leaves out services with similar names", ["unknownService", "otherServices"], async (context) => {
+    const own = [await context.addInstance(1)];
+    const others = await addToSimilarServices(context, 10);
+    const checkOwn = (listing: Listing, way: string) => {
+      for (const { instance, name } of others) {
+        const what = `${way} listed ${show([instance])} of a service like "${name}" as an instance of "orders"`;
+        check(find(listing, instance) === undefined, `${what}: ${WHOLE_NAME}.`);
+      }
+    };
+    const discovery = await context.create();
+    checkOwn(await discovery.lookup(), "lookup");
+    const watcher = context.watch(discovery);
+    checkOwn(await watcher.next(FIRST), "subscribe");
+    if (context.harness.without?.changes !== undefined) return;
+    // A watch can select its records in another way than the first read.
+    await addToSimilarServices(context, 20);
+    own.push(await context.addInstance(2));
+    await watcher.until(own, `follow the changes of this service alone; ${WHOLE_NAME}`);
   });
 
   it("a listing of 100 instances is complete", [], async (context) => {
@@ -122,6 +145,17 @@ export const listings = group("listings", (it) => {
     check(listed.port === instance.port, `port ${instance.port} of fd00:77::1 was listed as ${listed.port}.`);
   });
 });
+
+/** Registers one instance for each similar name. @param first the number of the first instance */
+async function addToSimilarServices(context: CaseContext, first: number) {
+  const added: { instance: ServiceInstance; name: string }[] = [];
+  for (const [index, rename] of SIMILAR_NAMES.entries()) {
+    const instance = context.instance(first + index);
+    await context.addToOtherService(instance, rename);
+    added.push({ instance, name: rename("orders") });
+  }
+  return added;
+}
 
 function checkFrozen(listing: Listing, way: string): void {
   const advice = "freeze array, instances and metadata before handing them out, or use defineDiscovery.";

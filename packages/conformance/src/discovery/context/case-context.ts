@@ -111,6 +111,13 @@ export class CaseContext {
     for (const instance of instances) await this.#backend.add(instance);
   }
 
+  /** Registers an instance of the service whose name `rename` makes from that of the case's service. */
+  async addToOtherService(instance: ServiceInstance, rename: (service: string) => string): Promise<void> {
+    const add = this.#backend.addToOtherService?.bind(this.#backend);
+    if (add === undefined) return this.#skip("otherServices", "addToOtherService(): add it");
+    await add(instance, rename);
+  }
+
   async createWithBaseline(): Promise<TestedDiscovery> {
     await this.addBaseline();
     return await this.create();
