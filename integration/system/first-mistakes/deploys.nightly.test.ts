@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterSystem, quietLogger } from "@rollcall/cluster";
-import type { ServiceDiscovery, ServiceInstance } from "@rollcall/core";
+import { map, type ServiceDiscovery, type ServiceInstance } from "@rollcall/core";
 import { dnsDiscovery } from "@rollcall/dns";
 import { staticDiscovery } from "@rollcall/static";
 import { it, type TestContext } from "vitest";
@@ -71,14 +71,15 @@ async function deploy({ expect, onTestFinished }: TestContext, addresses: Servic
 
 async function deployWith(context: TestContext, registry: Registry, isListedByPlatform: boolean) {
   await using server = await registry.start({});
-  await deploy(context, await freeAddresses(), {
-    discovery: () => registry.create(server.options("orders", { port: server.port })),
+  const discovery = () => registry.create(server.options("orders", { port: server.port }));
+  const byPlatform: Platform = {
+    // An EndpointSlice cannot contain a loopback address, so the discovery translates the address of each pod.
+    discovery: () => map(discovery(), (pod) => ({ ...pod, host: "127.0.0.1" })),
+    add: (pod) => server.put("orders", [{ ...pod, host: "192.0.2.1" }]),
+    remove: (pod) => server.remove("orders", [{ ...pod, host: "192.0.2.1" }]),
     keepsAddresses: false,
-    ...(isListedByPlatform && {
-      add: (pod) => server.put("orders", [pod]),
-      remove: (pod) => server.remove("orders", [pod]),
-    }),
-  });
+  };
+  await deploy(context, await freeAddresses(), isListedByPlatform ? byPlatform : { discovery, keepsAddresses: false });
 }
 
 const WARNS =

@@ -143,6 +143,14 @@ describe("a member", () => {
     expect(unreached(world).map((line) => line.length < 1_000)).toEqual([true, true]);
   });
 
+  it("does not warn of a member that has left at once", async () => {
+    await using world = worldWith(listing(hosts(3).map((host) => `${host}:7337`)));
+    const [first] = await startAt(world, hosts(3));
+    await world.clock.settle(Promise.resolve(first?.cluster.waitFor({ atLeast: 3 }).then(() => first.shutdown())));
+    await world.clock.advance(120_000);
+    expect(world.warnings).toEqual([]);
+  });
+
   it("does not warn in a rolling restart or a scale-in, and a later node warns once of the dead address", async () => {
     await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)));
     for (const system of await startAt(world, hosts(4))) {

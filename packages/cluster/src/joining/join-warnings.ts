@@ -49,10 +49,8 @@ export class JoinWarnings {
     if (!this.#node.settings.client) this.#listingTimer.ringBy(this.#parts.clock.now() + AFTER_LISTING_MS);
   }
 
-  /** @param address of a member, which may leave before the next check */
   sawMember(address: string): void {
-    this.#unknown.know(address);
-    // The member may be listed under another address.
+    this.#unknown.sawMember(address);
     if (this.#unknown.has("warned")) this.listingChanged();
   }
 

@@ -4,6 +4,8 @@ type Endpoints = JoinExplanation["endpoints"];
 
 /** How long an address can be listed before its node responds, in milliseconds. */
 const PATIENCE_MS = 60_000;
+/** Number of members' addresses that are remembered. */
+const REMEMBERED = 1_000;
 
 interface ListedAddress {
   readonly since: number;
@@ -14,6 +16,8 @@ interface ListedAddress {
 /** The listed addresses that have never led to this node or to a member. An address that leaves the listing is forgotten. */
 export class UnknownAddresses {
   #listed = new Map<string, ListedAddress>();
+  /** The addresses of the latest members. A member can come and go between two updates. */
+  readonly #ofMembers = new Set<string>();
 
   has(state: ListedAddress["state"]): boolean {
     return [...this.#listed.values()].some((address) => address.state === state);
@@ -24,14 +28,16 @@ export class UnknownAddresses {
     this.#listed = new Map();
     for (const { endpoint, listed, state } of endpoints) {
       if (!listed) continue;
-      this.#listed.set(endpoint, before.get(endpoint) ?? { since: now, state: "unknown" });
-      if (state === "self" || state === "joined") this.know(endpoint);
+      const address = before.get(endpoint) ?? { since: now, state: "unknown" };
+      if (state === "self" || state === "joined" || this.#ofMembers.has(endpoint)) address.state = "known";
+      this.#listed.set(endpoint, address);
     }
   }
 
-  know(endpoint: string): void {
-    const address = this.#listed.get(endpoint);
-    if (address !== undefined) address.state = "known";
+  sawMember(endpoint: string): void {
+    this.#ofMembers.delete(endpoint);
+    this.#ofMembers.add(endpoint);
+    if (this.#ofMembers.size > REMEMBERED) this.#ofMembers.delete(this.#ofMembers.values().next().value as string);
   }
 
   /** The addresses that have been listed for a minute, and are still not known. */
