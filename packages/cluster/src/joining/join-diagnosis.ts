@@ -1,8 +1,23 @@
 /** Why a node does not get into its cluster. */
 
-import type { JoinExplanation } from "@rollcall/join/scheduler";
-import { hostAdvice, isLoopback } from "@rollcall/membership/internal";
-import type { NodeParts } from "../node/node-parts.js";
+import type { JoinExplanation, JoinScheduler } from "@rollcall/join/scheduler";
+import type { ClusterShell, UniqueNode } from "@rollcall/membership";
+import { hostAdvice, isLoopback, type nodeSituation } from "@rollcall/membership/internal";
+import type { SelfAnnouncement } from "../address/self-announcement.js";
+import type { SharedAddress } from "../address/shared-address.js";
+import type { NodeLeases } from "../lease/node-leases.js";
+import type { ClusterSettings } from "../settings.js";
+
+export interface JoiningNode {
+  readonly self: UniqueNode;
+  readonly settings: ClusterSettings;
+  readonly shell: ClusterShell;
+  readonly scheduler: JoinScheduler;
+  readonly announcement: SelfAnnouncement;
+  readonly sharedAddress: SharedAddress;
+  readonly leases: NodeLeases | undefined;
+  readonly situation: ReturnType<typeof nodeSituation>;
+}
 
 /** The failures of a join that a running node with other credentials causes. */
 const REFUSING = /^(UNAUTHENTICATED|CERTIFICATE_REFUSED|NOT_ADMITTED|HANDSHAKE_FAILED|TLS_.*)$/;
@@ -14,7 +29,7 @@ const MULTICAST_ADVICE =
   "mDNS needs multicast on one network: open UDP port 5353, give containers the network of their machine, and then restart the nodes, because they ask ever more rarely. Most clouds have no multicast, so use another adapter there";
 
 /** A lease rules out a second cluster, and the last member of a larger cluster has made no mistake. */
-export function mayBeSplit({ leases, shell }: NodeParts): boolean {
+export function mayBeSplit({ leases, shell }: JoiningNode): boolean {
   return leases?.formation === undefined && shell.core.table.lastUpNumber <= 1;
 }
 
@@ -22,7 +37,10 @@ export function mayBeSplit({ leases, shell }: NodeParts): boolean {
  * What to do about a node that has found no other member. Undefined if the reason of a rejection or the error of the
  * discovery says that. A node with a discovery is never told to run alone: each machine would become a cluster.
  */
-export function joinAdvice(node: NodeParts, { situation, discovery, endpoints }: JoinExplanation): string | undefined {
+export function joinAdvice(
+  node: JoiningNode,
+  { situation, discovery, endpoints }: JoinExplanation,
+): string | undefined {
   const { self, settings, sharedAddress } = node;
   const needsPeer = node.situation.code === "NOBODY_FOUND";
   if (settings.client || discovery?.state === "retrying") return undefined;
@@ -38,7 +56,7 @@ export function joinAdvice(node: NodeParts, { situation, discovery, endpoints }:
 }
 
 /** The node cannot know why no other node is listed, so the advice has each cause that its settings allow. */
-function unlistedAdvice({ self: { host }, announcement }: NodeParts, discovery: string, isEmpty: boolean): string {
+function unlistedAdvice({ self: { host }, announcement }: JoiningNode, discovery: string, isEmpty: boolean): string {
   const advice = ["start another node"];
   if (isLoopback(host)) advice.push(otherMachinesAdvice(host));
   advice.push(
@@ -77,13 +95,13 @@ function otherMachinesAdvice(loopback: string): string {
 }
 
 /** Why a listed node has refused this node. */
-export function denialOf(node: NodeParts): string | undefined {
+export function denialOf(node: JoiningNode): string | undefined {
   return node.scheduler
     .explain()
     .endpoints.find(({ lastCode = "" }) => REFUSING.test(lastCode) || lastCode === "WRONG_CLUSTER")?.lastReason;
 }
 
 /** Whether a listed node runs with other credentials. */
-export function hasRefusingPeer(node: NodeParts): boolean {
+export function hasRefusingPeer(node: JoiningNode): boolean {
   return node.scheduler.explain().endpoints.some(({ lastCode = "" }) => REFUSING.test(lastCode));
 }

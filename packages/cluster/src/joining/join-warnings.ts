@@ -1,8 +1,7 @@
 import { type Clock, DeadlineTimer, formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
 import type { JoinExplanation } from "@rollcall/join/scheduler";
 import type { Logger } from "@rollcall/membership";
-import type { NodeParts } from "../node/node-parts.js";
-import { joinAdvice, mayBeSplit } from "./join-diagnosis.js";
+import { type JoiningNode, joinAdvice, mayBeSplit } from "./join-diagnosis.js";
 import { joinFacts, nameSome } from "./join-facts.js";
 import { UnknownAddresses } from "./unknown-addresses.js";
 
@@ -11,8 +10,8 @@ const CHECK_MS = 5_000;
 /** The time from a changed listing to the next check, in milliseconds. Changes in between share that check. */
 const AFTER_LISTING_MS = 1_000;
 const UNREACHED_ADVICE =
-  "if nodes run there, they may have formed a second cluster: open their TCP ports in the firewall, and compare the " +
-  "listed ports with settings.node.port. Otherwise nothing is wrong, and you can remove the addresses from the listing";
+  "if nodes run there, they may have formed a second cluster: open their TCP ports in the firewall, and check that this " +
+  "machine can reach their settings.node.host and port. If no node runs there, you can remove the addresses from the listing";
 
 interface WarningParts {
   readonly clock: Clock;
@@ -25,7 +24,7 @@ interface WarningParts {
  * A member that has reached all listed addresses sets no timer.
  */
 export class JoinWarnings {
-  readonly #node: NodeParts;
+  readonly #node: JoiningNode;
   readonly #parts: WarningParts;
   readonly #unknown = new UnknownAddresses();
   readonly #aloneTimer: DeadlineTimer;
@@ -34,7 +33,7 @@ export class JoinWarnings {
   /** Undefined before the first check. */
   #lastCause: string | undefined;
 
-  constructor(node: NodeParts, parts: WarningParts) {
+  constructor(node: JoiningNode, parts: WarningParts) {
     this.#node = node;
     this.#parts = parts;
     this.#aloneTimer = new DeadlineTimer(parts.clock, () => this.#checkAlone());

@@ -157,7 +157,7 @@ function unreached(clusterReport: ClusterReport): Finding[] {
       code: "LISTED_NOT_JOINED",
       severity: "notice",
       what: `${enumerate(addresses)} ${addresses.length === 1 ? "is listed, and has" : "are listed, and have"} not joined.`,
-      todo: "If nodes run there, they may have formed a second cluster: open their ports in the firewall, and check the listed ports. Otherwise do nothing, or remove the addresses from the listing.",
+      todo: "If nodes run there, they may have formed a second cluster: open their ports in the firewall, and check that the members can reach their settings.node.host and port. If no node runs there, you can remove the addresses from the listing.",
       more: all.find((each) => each.addresses.includes(addresses[0] as string))?.message,
     },
   ];
