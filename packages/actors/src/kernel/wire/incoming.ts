@@ -157,7 +157,8 @@ export class Incoming {
       case RECORD.abort:
       case RECORD.expired: {
         const end = reader.block();
-        handler.onGivenUp(reader.bytes.readUInt32BE(reader.at), kind === RECORD.abort);
+        const { at, bytes } = reader;
+        handler.onGivenUp(end - at >= 12 ? bytes.readDoubleBE(at + 4) : bytes.readUInt32BE(at), kind === RECORD.abort);
         reader.at = end;
         break;
       }

@@ -54,6 +54,8 @@ type Frames = Pick<Outbox, "encoded" | "isBusy" | "isReady" | "push" | "readsPar
  */
 export class Outgoing {
   epoch: number;
+  /** @internal The number of the next frame. It wraps around. */
+  sequence = 0;
   readonly overflow: OverflowQueue;
   readonly overflowWriter: OverflowWriter;
   readonly #context: OutgoingContext;
@@ -74,7 +76,8 @@ export class Outgoing {
   #shapes: string[] = [];
   /** The last timeout that was written in this epoch. */
   #timeoutMs: number | undefined;
-  #sequence = 0;
+  /** Whether a frame of this epoch has been sent. */
+  #hasSent = false;
   #isScheduled = false;
   #mustAcknowledge = false;
   #isClosed = false;
@@ -150,15 +153,17 @@ export class Outgoing {
 
   /** The position of the next frame. */
   get position(): Position {
-    return { epoch: this.epoch, sequence: this.#sequence };
+    return { epoch: this.epoch, sequence: this.sequence };
   }
 
   /** The caller does not wait for a call any more. @param isAborted false if its time limit has passed */
   giveUp(number: number, isAborted: boolean): void {
     this.attempt(() => {
       this.#prepare(true);
-      this.#begin(isAborted ? RECORD.abort : RECORD.expired, 4);
-      this.#writer.length = this.#writer.bytes.writeUInt32BE(number, this.#writer.length);
+      const [writer, isLarge] = [this.#writer, number >= 2 ** 32];
+      this.#begin(isAborted ? RECORD.abort : RECORD.expired, isLarge ? 12 : 4);
+      writer.length = writer.bytes.writeUInt32BE(isLarge ? 0 : number, writer.length);
+      if (isLarge) writer.length = writer.bytes.writeDoubleBE(number, writer.length);
     });
   }
 
@@ -245,7 +250,9 @@ export class Outgoing {
     }
     if (writer.length === 0) return;
     writer.bytes.writeUInt32BE(this.epoch, 1);
-    writer.bytes.writeUInt32BE(this.#sequence++, 5);
+    writer.bytes.writeUInt32BE(this.sequence, 5);
+    this.sequence = (this.sequence + 1) >>> 0;
+    this.#hasSent = true;
     if (this.#outbox.push(writer.take())) this.#listener.onFramed();
     else this.#lose();
   }
@@ -253,7 +260,7 @@ export class Outgoing {
   /** The connection was lost or replaced, perhaps with frames in it. */
   renew(): void {
     // No frame of this epoch has been sent, so none is missing.
-    if (this.#sequence === 0) return;
+    if (!this.#hasSent) return;
     this.overflow.offset = 0;
     if (this.#writer.length > 0) this.#lose();
     else this.#restart();
@@ -274,7 +281,8 @@ export class Outgoing {
 
   #restart(): void {
     this.epoch = (this.epoch + 1) >>> 0;
-    this.#sequence = 0;
+    this.sequence = 0;
+    this.#hasSent = false;
     this.#names.clear();
     this.#timeoutMs = undefined;
     if (this.overflow.size === 0) {
@@ -303,7 +311,7 @@ export class Outgoing {
       if (writer.length > this.#context.maxWaitingBytes || (namesRunOut && writer.length > 0)) {
         throw new ActorError("CONGESTED", `${writer.length} bytes already wait to be sent.`);
       }
-      if (namesRunOut && this.#sequence > 0) this.#restart();
+      if (namesRunOut && this.#hasSent) this.#restart();
     }
     this.#schedule();
   }

@@ -21,7 +21,10 @@ export const RECORD = Object.freeze({
   read: 33,
   /** A text of the next call's context: the number of its name in two bytes, and the text. Older nodes skip it. */
   context: 35,
-  /** The caller does not wait for the answer to a call any more. Its number, in four bytes. Older nodes skip it. */
+  /**
+   * The caller does not wait for the answer to a call any more. Its number, in four bytes. Older nodes skip it. A number
+   * from 2^32 on is a double after four zero bytes. No call has the number 0, so older nodes ignore such a record.
+   */
   abort: 36,
   /** The time limit of a call has passed. Like `abort`, but the signal of a call in progress does not abort. */
   expired: 37,

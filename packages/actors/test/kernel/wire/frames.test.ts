@@ -4,6 +4,7 @@ import { type WireContext, WireTypes } from "../../../src/kernel/definition/wire
 import { ByteReader, ByteWriter } from "../../../src/kernel/values/bytes.js";
 import { Unreadable } from "../../../src/kernel/values/value-codec.js";
 import { Incoming, type RecordHandler } from "../../../src/kernel/wire/incoming.js";
+import { positionOf } from "../../../src/kernel/wire/records.js";
 import { outgoingOf } from "../../support/frames.js";
 
 const WIRE: WireContext = {
@@ -37,7 +38,7 @@ function line(options: { room?: number; maxMessageBytes?: number } = {}) {
     onTerminated: note("terminated"),
     onMessage: note("message"),
     onRead: note("read"),
-    onGivenUp: () => {},
+    onGivenUp: note("given up"),
     onLost: note("lost"),
   };
   const settings = { maxMessageBytes, maxDepth: 256 };
@@ -54,6 +55,35 @@ function line(options: { room?: number; maxMessageBytes?: number } = {}) {
 }
 
 describe("outgoing records", () => {
+  it.each([2 ** 32 - 1, 2 ** 32, 2 ** 45 + 1])("the call with the number %d can be given up", (number) => {
+    const { deliver, heard, outgoing } = line();
+    outgoing.giveUp(number, false);
+    outgoing.call(number + 1, "greeter", "greet", []);
+    outgoing.flush();
+    deliver();
+    expect(heard).toEqual([
+      ["given up", number, false],
+      ["call", number + 1, "greeter", "greet", []],
+    ]);
+  });
+
+  it("the numbers of frames wrap around, and a lost connection still begins a new epoch then", () => {
+    const { frames, outgoing } = line();
+    outgoing.sequence = 2 ** 32 - 1;
+    const send = () => {
+      outgoing.lost(1);
+      outgoing.flush();
+    };
+    send();
+    expect(outgoing.position).toEqual({ epoch: 0, sequence: 0 });
+    outgoing.renew();
+    send();
+    expect(frames.map(positionOf)).toEqual([
+      { epoch: 0, sequence: 2 ** 32 - 1 },
+      { epoch: 1, sequence: 0 },
+    ]);
+  });
+
   it("records of all kinds arrive in order", () => {
     const { deliver, heard, outgoing } = line();
     outgoing.call(1, "greeter", "greet", ["you"]);
