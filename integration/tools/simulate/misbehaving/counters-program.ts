@@ -1,5 +1,6 @@
 import { withOptions } from "@rollcall/cluster/actors";
 import { type EntityRefs, entities } from "@rollcall/entities";
+import { nameOf, shardOf } from "../../../../packages/actors/src/kinds/entities/shards/entity-name.js";
 import { Counter, KeyRecord, type Manner } from "./counter.ts";
 import {
   type Failure,
@@ -123,11 +124,14 @@ export class CountersProgram implements MisbehavingProgram {
       record.starts = 0;
     }
     const [atMs, isAtRest] = [world.now, world.isOver];
+    const isLeaveUnderWay = world.running.some(({ leavesAt }) => leavesAt !== undefined);
     const failure = await failureOf(this.#of(node).get(key).add());
     record.callEndedAt = world.now;
     if (failure === undefined || node.leavesAt !== undefined || world.wasPausedSince(atMs)) return;
     const message = `the call of ${node.host} to ${key} failed: ${failure.message}`;
-    if (manner === "polite") world.violate(RULES.polite, message);
+    // In a leave, a key that hangs can hold up its shard: see decision 0052.
+    const isHeldUp = isLeaveUnderWay && failure.code === "TIMED_OUT" && this.#hasHangingNeighbour(key);
+    if (manner === "polite" && !isHeldUp) world.violate(RULES.polite, message);
     if (manner === "unreadable" && !(failure.code !== "TIMED_OUT" && /unreadable\.\d|money/.test(failure.message))) {
       world.violate(RULES.namesUnreadable, message);
     }
@@ -135,6 +139,11 @@ export class CountersProgram implements MisbehavingProgram {
     if (isAtRest && hangsOn !== undefined && this.#hasToMove(key, hangsOn, node)) {
       world.violate(RULES.moveEnds, `long after the last move, ${message}`);
     }
+  }
+
+  #hasHangingNeighbour(key: string): boolean {
+    const shard = (each: string) => shardOf(nameOf("counter", each));
+    return [...this.#records.values()].some((it) => it.manner.startsWith("hanging") && shard(it.key) === shard(key));
   }
 
   /** Whether a key has to move away from a node. A node that keeps the shard for now counts as its owner. */
