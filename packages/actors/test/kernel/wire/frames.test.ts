@@ -69,7 +69,7 @@ describe("outgoing records", () => {
 
   it("the numbers of frames wrap around, and a lost connection still begins a new epoch then", () => {
     const { frames, outgoing } = line();
-    outgoing.sequence = 2 ** 32 - 1;
+    Object.assign(outgoing, { sequence: 2 ** 32 - 1 });
     const send = () => {
       outgoing.lost(1);
       outgoing.flush();
