@@ -19,7 +19,7 @@ export function outboxOf(minorVersion: number, send: (frame: Buffer) => boolean)
 /** Writes records to frames that nothing keeps. A record that cannot be sent throws. */
 export function outgoingOf(
   context: OutgoingContext,
-  frames: Pick<Outbox, "isReady" | "push">,
+  frames: Pick<Outbox, "isReady" | "push"> & { forgetsNames?: boolean },
   listener: Partial<OutgoingListener> = {},
 ): Outgoing {
   const fail = (error: unknown) => {
@@ -28,7 +28,7 @@ export function outgoingOf(
   const ignore = () => {};
   return new Outgoing(
     context,
-    { encoded: 0, isBusy: false, readsParts: true, ...frames },
+    { encoded: 0, forgetsNames: true, isBusy: false, readsParts: true, ...frames },
     { takeRead: () => undefined },
     {
       pending: { has: () => true, refuse: (_, error) => fail(error) },

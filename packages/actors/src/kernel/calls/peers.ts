@@ -7,13 +7,11 @@ import { type ActorError, notBegun } from "../errors/actor-error.js";
 import type { CallContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
 import type { Interception } from "../interception/interception.js";
+import { epochAfter } from "../wire/records.js";
 import { type CallDetails, nodeDown, nodeDownBefore, nodeLeft, selfDown } from "./call-errors.js";
 import type { TerminationListener } from "./delivery.js";
 import { PeerChannel, type PeerChannelContext } from "./peer-channel.js";
 import type { PendingCall } from "./pending-calls.js";
-
-/** Distance between the first epochs of two channels, so that a second channel to the same node starts later. */
-const EPOCHS_OF_CHANNEL = 4_096;
 
 /** A node that leaves sends to a client only while that acknowledges data this often, in milliseconds. */
 const CLIENT_PATIENCE_MS = 250;
@@ -27,7 +25,8 @@ export class Peers implements Calls {
   /** The nodes that have left gracefully, for as long as the membership has their tombstones. */
   readonly #departed = new Set<string>();
   #isFinished = false;
-  #channelCount = 0;
+  /** Follows the epochs of all closed channels, because a node ignores frames that seem older than those it has read. */
+  #firstEpoch = 0;
   /** The error of further calls, once this node has stopped. */
   #stopped: ((call: CallDetails) => ActorError) | undefined;
 
@@ -50,7 +49,7 @@ export class Peers implements Calls {
     const { clock, hasLeft, settings, standing } = this.#context;
     const stands = standing(peer.id);
     if (stands === "gone" || hasLeft(peer.id) || this.#stopped !== undefined) return undefined;
-    const channel = new PeerChannel(peer, this.#context, (this.#channelCount++ * EPOCHS_OF_CHANNEL) >>> 0);
+    const channel = new PeerChannel(peer, this.#context, this.#firstEpoch);
     this.#channels.set(peer.id, channel);
     if (stands === "unknown") {
       // Either a reference to the node arrived before gossip about it, or the node left so long ago that its
@@ -159,7 +158,10 @@ export class Peers implements Calls {
   }
 
   #close(nodeId: string, reason: (call: PendingCall) => ActorError, termination: TerminationReason | undefined): void {
-    this.#channels.get(nodeId)?.close(reason, termination);
+    const channel = this.#channels.get(nodeId);
+    if (channel === undefined) return;
+    channel.close(reason, termination);
     this.#channels.delete(nodeId);
+    this.#firstEpoch = epochAfter(this.#firstEpoch, channel.outgoing.epoch);
   }
 }

@@ -33,6 +33,8 @@ export interface RecordHandler {
 /** Decodes the frames that an `Outgoing` of another node wrote. See there for epochs. */
 export class Incoming {
   epoch = -1;
+  /** Sequence number that the next frame must have. No frame has it after one was lost or could not be decoded. */
+  expected = 0;
   readonly #context: IncomingContext;
   readonly #handler: RecordHandler;
   /** Parts continue in the next epoch. */
@@ -45,8 +47,6 @@ export class Incoming {
   #callContext: CallContext | undefined;
   #callContextBytes = 0;
   #sequence = 0;
-  /** Sequence number that the next frame must have. No frame has it after one was lost or could not be decoded. */
-  #expected = 0;
 
   constructor(context: IncomingContext, handler: RecordHandler) {
     this.#handler = handler;
@@ -61,8 +61,8 @@ export class Incoming {
     if (frame.length < FRAME_HEADER_BYTES) throw new Error("a frame is cut off");
     const { epoch, sequence } = positionOf(frame);
     if (epoch !== this.epoch) this.#restart(epoch);
-    if (sequence !== this.#expected) {
-      this.#expected = -1;
+    if (sequence !== this.expected) {
+      this.expected = -1;
       throw new Error(`frame ${sequence} of epoch ${epoch} arrived without the frames before it`);
     }
     this.#sequence = sequence;
@@ -73,19 +73,19 @@ export class Incoming {
   next(): boolean {
     const reader = this.#reader;
     // If this throws, the epoch stays lost.
-    this.#expected = -1;
+    this.expected = -1;
     // A timeout is no step of its own.
     if (!reader.isAtEnd && this.#record(reader) === RECORD.timeout && !reader.isAtEnd) this.#record(reader);
-    this.#expected = this.#sequence;
+    this.expected = this.#sequence;
     if (!reader.isAtEnd) return true;
-    this.#expected = (this.#sequence + 1) >>> 0;
+    this.expected = (this.#sequence + 1) >>> 0;
     this.#quick.release();
     return false;
   }
 
   #restart(epoch: number): void {
     this.epoch = epoch;
-    this.#expected = 0;
+    this.expected = 0;
     this.#names = [];
     this.#quick = new QuickReader(this.#context.settings.maxDepth);
     this.#values = new ValueReader(this.#context.wire, this.#context.settings.maxDepth);
@@ -133,6 +133,10 @@ export class Incoming {
       case RECORD.name:
         if (this.#names.length >= MAX_NAMES) throw new Error("there are too many names");
         this.#names.push(reader.text());
+        break;
+      case RECORD.forget:
+        reader.at = reader.block();
+        this.#names = [];
         break;
       case RECORD.shapes: {
         const shapes = JSON.parse(reader.text());

@@ -77,6 +77,11 @@ export class Outbox {
     return !lacks(this.#minorVersion(), "parts");
   }
 
+  /** Whether the other node is known to read the record `forget`. */
+  get forgetsNames(): boolean {
+    return supports(this.#minorVersion(), "forgottenNames");
+  }
+
   get hasRoom(): boolean {
     return this.#bytes < this.#node.maxUnsentBytes;
   }
@@ -152,6 +157,8 @@ export class Outbox {
       this.#sent--;
       this.#sentBytes -= length;
     }
+    // Positions wrap around, so a position that is kept would seem to lie ahead again one day.
+    if (this.#outdated !== undefined && isBefore(this.#outdated, upTo)) this.#outdated = undefined;
     const bytes = before - this.#bytes;
     this.send();
     return bytes;

@@ -16,6 +16,9 @@ import { PART_HEADER_BYTES, writePart } from "./value-parts.js";
 
 /** Those of an actor, a method, and the texts of a context. */
 const NAMES_OF_CALL = 2 + MAX_CONTEXT_TEXTS;
+/** Approximate memory use of a name without its text, and of all names that outlast a frame. In bytes. */
+const NAME_BYTES = 64;
+const KEPT_NAMES_BYTES = 256 * 1024;
 /** Larger frames are sent before the turn is over, so that the other node can start to read them. In bytes. */
 const LARGE_FRAME_BYTES = 32_768;
 /** Larger values travel in parts. In bytes. */
@@ -43,14 +46,14 @@ export interface OutgoingListener extends OverflowListener {
   onFlushed(): void;
 }
 
-type Frames = Pick<Outbox, "encoded" | "isBusy" | "isReady" | "push" | "readsParts">;
+type Frames = Pick<Outbox, "encoded" | "forgetsNames" | "isBusy" | "isReady" | "push" | "readsParts">;
 
 /**
  * Encodes the records for another node, and sends them as one frame per turn of the event loop.
  *
  * Names and the keys of objects are written once, and then replaced by numbers. These are valid for one epoch: a
  * sequence of frames that all arrive, in order. If frames may have been lost, the next one begins a new epoch, so that
- * the receiver never applies outdated numbers.
+ * the receiver never applies outdated numbers. Both nodes also forget all names when those take too much memory.
  */
 export class Outgoing {
   epoch: number;
@@ -69,6 +72,7 @@ export class Outgoing {
   readonly #wholeBytes: number;
   readonly #writer = new ByteWriter();
   readonly #names = new Map<string, number>();
+  #namesBytes = 0;
   #values: ValueWriter;
   /** Knows the shapes of {@link #values}. */
   #quick = new QuickWriter();
@@ -249,6 +253,10 @@ export class Outgoing {
       writer.length = writer.bytes.writeUInt32BE(read.sequence, writer.length);
     }
     if (writer.length === 0) return;
+    if (this.#namesBytes > KEPT_NAMES_BYTES && this.#outbox.forgetsNames) {
+      this.#begin(RECORD.forget, 0);
+      this.#forgetNames();
+    }
     writer.bytes.writeUInt32BE(this.epoch, 1);
     writer.bytes.writeUInt32BE(this.sequence, 5);
     this.sequence = (this.sequence + 1) >>> 0;
@@ -283,7 +291,7 @@ export class Outgoing {
     this.epoch = (this.epoch + 1) >>> 0;
     this.sequence = 0;
     this.#hasSent = false;
-    this.#names.clear();
+    this.#forgetNames();
     this.#timeoutMs = undefined;
     if (this.overflow.size === 0) {
       this.#values = new ValueWriter(this.#context.wire, this.#maxRecordBytes);
@@ -295,6 +303,11 @@ export class Outgoing {
       this.#writeShapes(shapes);
       if (this.#writer.length > this.#largeFrameBytes && this.#outbox.readsParts) this.flush(true);
     }
+  }
+
+  #forgetNames(): void {
+    this.#names.clear();
+    this.#namesBytes = 0;
   }
 
   #namesRunOut(): boolean {
@@ -311,7 +324,7 @@ export class Outgoing {
       if (writer.length > this.#context.maxWaitingBytes || (namesRunOut && writer.length > 0)) {
         throw new ActorError("CONGESTED", `${writer.length} bytes already wait to be sent.`);
       }
-      if (namesRunOut && this.#hasSent) this.#restart();
+      if (this.#namesRunOut() && this.#hasSent) this.#restart();
     }
     this.#schedule();
   }
@@ -434,7 +447,9 @@ export class Outgoing {
     const number = this.#names.size;
     this.#names.set(name, number);
     this.#begin(RECORD.name);
+    const before = this.#writer.length;
     this.#writer.text(name);
+    this.#namesBytes += NAME_BYTES + this.#writer.length - before;
     return number;
   }
 

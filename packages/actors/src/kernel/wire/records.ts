@@ -32,9 +32,11 @@ export const RECORD = Object.freeze({
   part: 38,
   /** The timeout of all further calls, in four bytes of milliseconds. Each epoch repeats it. Older nodes skip it. */
   timeout: 39,
+  /** All names are forgotten, and the next name has the number 0. Older nodes never get it. */
+  forget: 40,
 });
 
-/** Maximum number of numbered names. Beyond it, a new epoch begins, so that neither node has to keep more. */
+/** Maximum number of names that a receiver keeps. Before a sender exceeds it, the sender begins a new epoch. */
 export const MAX_NAMES = 50_000;
 
 /** Position of a frame: epochs are numbered, and so are the frames of each epoch. Both numbers wrap around. */
@@ -75,4 +77,9 @@ export function after({ epoch, sequence }: Position): Position {
 export function isBefore(a: Position, b: Position): boolean {
   const epochs = (a.epoch - b.epoch) | 0;
   return epochs < 0 || (epochs === 0 && ((a.sequence - b.sequence) | 0) < 0);
+}
+
+/** The first epoch from `first` on that follows `used`. */
+export function epochAfter(first: number, used: number): number {
+  return ((used - first) | 0) < 0 ? first : (used + 1) >>> 0;
 }

@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ClusterSettings } from "../../../../cluster/src/index.js";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
 import { actorsOf } from "../../../src/extension.js";
 import { DistributedActor, withOptions } from "../../../src/index.js";
 import type { Peers } from "../../../src/kernel/calls/peers.js";
+import { Outbox } from "../../../src/kernel/wire/outbox.js";
 
 const MIB = 1024 * 1024;
 
@@ -121,6 +122,8 @@ describe("a large value", () => {
     const echoed = nodes.files.echo(sent);
     const { outgoing } =
       (Reflect.get(actorsOf(nodes.here), "peers") as Peers).to(nodes.there.cluster.self) ?? expect.unreachable();
+    // As for an older node, which needs a new epoch to forget names.
+    using _older = vi.spyOn(Outbox.prototype, "forgetsNames", "get").mockReturnValue(false);
     const { epoch } = outgoing;
     await nodes.world.clock.advance(0);
     for (const at of range(50_000)) outgoing.message(`topic-${at}`, at);

@@ -84,6 +84,18 @@ describe("outgoing records", () => {
     ]);
   });
 
+  it("frames are read across the last number of their epoch", () => {
+    const { deliver, heard, incoming, outgoing } = line();
+    incoming.epoch = 0;
+    incoming.expected = outgoing.sequence = 2 ** 32 - 2;
+    for (const value of [1, 2, 3, 4]) {
+      outgoing.message("topic", value);
+      outgoing.flush();
+    }
+    deliver();
+    expect(heard).toEqual([1, 2, 3, 4].map((value) => ["message", "topic", value]));
+  });
+
   it("records of all kinds arrive in order", () => {
     const { deliver, heard, outgoing } = line();
     outgoing.call(1, "greeter", "greet", ["you"]);

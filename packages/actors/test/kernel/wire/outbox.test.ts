@@ -37,6 +37,16 @@ describe("an outbox for a node that acknowledges frames", () => {
     expect(sent).toEqual(["7.0", "7.1", "7.2", "8.0", "7.2", "8.0"]);
   });
 
+  it("frames are not searched for a call that was given up 2^31 frames ago", () => {
+    const { outbox, push, sent } = scene(4);
+    outbox.onGivenUp({ epoch: 7, sequence: 0 });
+    push(7, 0);
+    outbox.read({ epoch: 7, sequence: 1 });
+    // A search would throw, because this frame has no valid record.
+    push(7, 2 ** 31 + 1, 10);
+    expect(sent).toEqual(["7.0", `7.${2 ** 31 + 1}`]);
+  });
+
   it("acknowledgements work when the numbers of frames wrap around", () => {
     const { outbox, push, sent } = scene(4);
     push(0xffffffff, 0xffffffff);

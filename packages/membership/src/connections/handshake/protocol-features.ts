@@ -51,6 +51,8 @@ const FEATURES = Object.freeze({
   lockHandover: 11,
   /** One claim or grant can be about many types. */
   typeLists: 12,
+  /** Nodes forget the numbers of actors' names without a new epoch. */
+  forgottenNames: 13,
 });
 
 export type ProtocolFeature = keyof typeof FEATURES;

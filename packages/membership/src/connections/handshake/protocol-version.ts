@@ -8,7 +8,7 @@ export interface ProtocolVersion {
 }
 
 /** The version of this release. `protocol-features.ts` lists what each minor version has added. */
-export const PROTOCOL_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 12, patch: 0 });
+export const PROTOCOL_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 13, patch: 0 });
 
 /** The version of the first release. Other code takes the minor version 0 for a peer that has not connected yet. */
 const OLDEST_VERSION: ProtocolVersion = Object.freeze({ major: 1, minor: 1, patch: 0 });
