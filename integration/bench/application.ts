@@ -1,4 +1,4 @@
-/** Measures an HTTP service with 30 types as it starts, serves, deploys and stops, beside a stateless service on `pg`. */
+/** Measures an HTTP service with 30 types as it starts, serves, deploys and stops, beside Effect's cluster and plain `pg`. */
 import { life } from "./application/parts/life.ts";
 import { rest } from "./application/parts/rest.ts";
 import { service } from "./application/parts/service.ts";
@@ -7,12 +7,13 @@ import { DATABASES, SIDES } from "./application/shop.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, numbers, oneOf, someOf } from "./lib/options.ts";
 import { useScratchFolder } from "./lib/scratch.ts";
+import { installPeers } from "./peers/candidates.ts";
 
 const PARTS = ["service", "together", "life", "rest"] as const;
 const OPTIONS = {
   only: someOf("parts to run", PARTS),
-  sides: someOf("of service", SIDES),
-  database: oneOf("the stateless side and rest need postgres, which is the default", DATABASES),
+  sides: someOf("of service; effect is installed when it is needed, and is not part of --quick", SIDES),
+  database: oneOf("the other sides and rest need postgres, which is the default", DATABASES),
   rounds: number("of service and together", { usual: 3, quick: 1 }),
   nodes: {
     ...numbers("", { usual: [] }),
@@ -29,12 +30,14 @@ const OPTIONS = {
   quick: flag("one round with short phases, a low rate and few keys"),
 };
 
-await benchmark(OPTIONS, async ({ database = "postgres", nodes, only = PARTS, sides = SIDES, ...others }) => {
+await benchmark(OPTIONS, async ({ database = "postgres", nodes, only = PARTS, sides, ...others }) => {
   useScratchFolder();
-  const possible = sides.filter((side) => side === "rollcall" || database === "postgres");
+  const wanted = sides ?? SIDES.filter((side) => side !== "effect" || !others.quick);
+  const possible = wanted.filter((side) => side === "rollcall" || database === "postgres");
   const options = { ...others, database, sides: possible };
   const sizes = (...usual: number[]) => (nodes.length > 0 ? nodes : usual);
-  if (database !== "postgres") console.log("The stateless side and the part rest run only on postgres.");
+  if (database !== "postgres") console.log("The sides without Rollcall and the part rest run only on postgres.");
+  if (only.includes("service") && possible.includes("effect")) installPeers();
   if (only.includes("service")) for (const size of sizes(3)) await service(size, options);
   if (only.includes("together")) for (const size of sizes(10, 20)) await together(size, options);
   if (only.includes("life")) await life(options);

@@ -31,7 +31,7 @@ export class Fleet implements AsyncDisposable {
 
   constructor({ kind, url }: DatabaseAddress, side: Side, flags: readonly string[] = []) {
     this.#database = { kind, url };
-    this.#module = new URL(`nodes/${side}.ts`, import.meta.url);
+    this.#module = new URL(side === "effect" ? "../peers/project/effect-shop.ts" : `nodes/${side}.ts`, import.meta.url);
     this.#flags = flags;
   }
 

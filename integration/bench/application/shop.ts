@@ -2,14 +2,14 @@
 
 export const SYSTEM = "shop";
 export const TYPES = 30;
-export const SIDES = ["stateless", "rollcall"] as const;
+export const SIDES = ["stateless", "effect", "rollcall"] as const;
 export const DATABASES = ["postgres", "mysql", "mongodb"] as const;
 /** Ends each response, so that the client needs no HTTP parser. */
 export const END = "$";
 
 export type Side = (typeof SIDES)[number];
 export type DatabaseKind = (typeof DATABASES)[number];
-/** `addOnce` has an idempotency key. The stateless side has only `read` and `add`. */
+/** `addOnce` has an idempotency key. The sides without Rollcall have only `read` and `add`. */
 export type Action = "read" | "add" | "addOnce" | "post" | "remind";
 
 export interface DatabaseAddress {

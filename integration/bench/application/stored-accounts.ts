@@ -34,7 +34,7 @@ const rollcall: StoredAccounts = {
   },
 };
 
-const stateless: StoredAccounts = {
+const inTables: StoredAccounts = {
   async create(database, accounts) {
     await using client = await connect(database);
     for (let type = 0; type < TYPES; type++) {
@@ -56,7 +56,11 @@ const stateless: StoredAccounts = {
   },
 };
 
-export const STORED_ACCOUNTS: Readonly<Record<Side, StoredAccounts>> = { rollcall, stateless };
+export const STORED_ACCOUNTS: Readonly<Record<Side, StoredAccounts>> = {
+  rollcall,
+  stateless: inTables,
+  effect: inTables,
+};
 
 function* pagesOf(accounts: readonly number[]) {
   const idOf = (account: number) => ({ collection: `${SYSTEM}/${typeOf(account)}`, key: keyOf(account) });

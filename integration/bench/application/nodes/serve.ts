@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import type { Server } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type Action, END } from "../shop.ts";
 
@@ -8,8 +8,23 @@ export interface Endpoints {
   readonly readyUrl: string;
 }
 
+type Act = (action: Action, account: number) => Promise<unknown>;
+
+/** The time that a load balancer gets to withdraw the process. */
+const DRAIN_MS = 3_000;
+
+/** Serves as a side without Rollcall: it is ready at once, and ends after `SIGTERM`. */
+export async function serveUntilSignal(act: Act, dispose: () => Promise<unknown>): Promise<Endpoints> {
+  const server = createServer();
+  const end = () => server.close(() => void dispose().then(() => process.exit(0)));
+  process.on("SIGTERM", () => setTimeout(end, DRAIN_MS));
+  const port = await serve(server, act);
+  const readyPort = await listen(createServer((_, response) => response.end()));
+  return { port, readyUrl: `http://127.0.0.1:${readyPort}/ready` };
+}
+
 /** Serves `/<action>/<account>`. @returns the port */
-export function serve(server: Server, act: (action: Action, account: number) => Promise<unknown>): Promise<number> {
+export function serve(server: Server, act: Act): Promise<number> {
   server.on("request", async ({ url = "" }, response) => {
     const [, action, account] = url.split("/");
     try {
@@ -23,7 +38,7 @@ export function serve(server: Server, act: (action: Action, account: number) => 
 }
 
 /** @returns the port */
-export async function listen(server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
 }

@@ -1,13 +1,9 @@
 /** The service without Rollcall, in a child process: a table for each type, and a statement for each request. */
-import { createServer } from "node:http";
 import pg from "pg";
 import { type DatabaseAddress, keyOf, profileAt, typeOf } from "../shop.ts";
-import { type Endpoints, listen, serve } from "./serve.ts";
+import { type Endpoints, serveUntilSignal } from "./serve.ts";
 
 export { heapBytes } from "../../lib/heap.ts";
-
-/** The time that a load balancer gets to withdraw the process. */
-const DRAIN_MS = 3_000;
 
 export async function start({ url }: DatabaseAddress, _version: string): Promise<Endpoints> {
   const pool = new pg.Pool({ connectionString: url, connectionTimeoutMillis: 5_000 });
@@ -20,11 +16,8 @@ export async function start({ url }: DatabaseAddress, _version: string): Promise
       [key, profileAt(Date.now())],
     );
   };
-  const server = createServer();
-  process.on("SIGTERM", () => setTimeout(() => server.close(() => process.exit(0)), DRAIN_MS));
-  const port = await serve(server, (action, account) =>
-    (action === "read" ? read : add)(typeOf(account), keyOf(account)),
+  return serveUntilSignal(
+    (action, account) => (action === "read" ? read : add)(typeOf(account), keyOf(account)),
+    () => pool.end(),
   );
-  const readyPort = await listen(createServer((_, response) => response.end()));
-  return { port, readyUrl: `http://127.0.0.1:${readyPort}/ready` };
 }

@@ -26,7 +26,7 @@ interface Options extends Readonly<Record<"cold" | "warming" | "steady" | "after
 
 const requestUs = ({ databaseUs, nodesUs, requests }: Phase) => requests && (nodesUs + databaseUs) / requests;
 
-/** Both sides start on stored keys, carry a load, and are replaced under that load. */
+/** Each side starts on stored keys, carries a load, and is replaced under that load. */
 export async function service(nodes: number, options: Options): Promise<void> {
   const { database, rounds, sides, steady } = options;
   const titleOf = (side: Side) => `${side}, ${nodes} nodes, ${database}`;
@@ -41,7 +41,15 @@ export async function service(nodes: number, options: Options): Promise<void> {
     });
     if (side === "rollcall") judge(titleOf(side), phases);
   }
-  if (sides.length < 2 || steady === 0) return;
+  if (!sides.includes("rollcall") || steady === 0) return;
+  if (sides.includes("effect"))
+    verdicts.aim(
+      "processor time of a steady request",
+      measured.ratio("rollcall", "effect", "steadyUs"),
+      1,
+      " × effect",
+    );
+  if (!sides.includes("stateless")) return;
   const what = `processor time of a steady request (rounds: ${spread(measured.ratios("rollcall", "stateless", "steadyUs"))})`;
   const ratio = measured.ratio("rollcall", "stateless", "steadyUs");
   verdicts.atMost(what, ratio, 1.95, " × stateless");
