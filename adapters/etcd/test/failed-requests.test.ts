@@ -1,4 +1,6 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
+import type { ClientHttp2Session, ClientHttp2Stream } from "node:http2";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Etcd3Requests } from "../src/api/etcd3-requests.js";
@@ -49,6 +51,20 @@ describe("a shared connection", () => {
     await expect(read()).resolves.toBeUndefined();
     etcd.refuse(PATHS.range, ...DENIED, 2);
     await expect(read()).rejects.toMatchObject({ code: "FORBIDDEN" });
+  });
+
+  it("continues over a new connection after the last stream id of HTTP/2", async () => {
+    const { etcd, read } = await used();
+    const sessions: ClientHttp2Stream["session"][] = [];
+    const note = (message: unknown) => void sessions.push((message as { stream: ClientHttp2Stream }).stream.session);
+    subscribe("http2.client.stream.created", note);
+    onTestFinished(() => void unsubscribe("http2.client.stream.created", note));
+    await read();
+    // The types of Node.js lack this method.
+    (sessions[0] as ClientHttp2Session & { setNextStreamID(id: number): void }).setNextStreamID(2 ** 31 - 3);
+    for (let round = 0; round < 5; round++) await read();
+    // A stream that got no id has no session.
+    expect([etcd.of(PATHS.range).length, new Set(sessions.filter(Boolean)).size]).toEqual([7, 2]);
   });
 
   it("does not connect again after it is closed", async () => {
