@@ -186,6 +186,23 @@ describe("a list", () => {
     expect([await world.run(boxes.get("a"), all), world.stored("a")]).toEqual([numbers(0, 200), {}]);
   });
 
+  it.each([2 ** 31, 2 ** 32])("keeps its order when its positions and page numbers pass %d", async (border) => {
+    await using world = new StoredWorld();
+    const [start, page] = [border - 100, border - 2];
+    const positions = { start, paged: start, swept: start, end: start + 1, firstPage: page, nextPage: page };
+    const log = { generation: "g", ...positions, full: [], tail: [-1], tailBytes: 2 };
+    await world.plant("a", JSON.stringify({ format: 2, migrations: 0, values: {}, lists: { log } }));
+    const { boxes } = await world.add();
+    await world.run(boxes.get("a"), fill(400));
+    await world.clock.advance(1_000);
+    await world.outcome(boxes.restart("a"));
+    const entries = await world.run(boxes.get("a"), (storage) =>
+      collect(storage.list("log").entries({ from: border - 1 })),
+    );
+    expect(entries).toEqual(numbers(98, 400).map((value) => [start + 1 + value, value]));
+    expect(await world.pages()).toContain(`g.${border}`);
+  });
+
   it("names a page that is missing, instead of leaving its entries out", async () => {
     await using world = new StoredWorld();
     const box = (await world.add()).boxes.get("a");

@@ -93,6 +93,16 @@ describe("the index of receipts", () => {
     expect([await add(world, node, ...keysUpTo(100)), world.stored("a")]).toEqual([first, { count: 100 }]);
   });
 
+  it.each([2 ** 31, 2 ** 32])("finds the receipts on both sides of the position %d", async (border) => {
+    await using world = new StoredWorld();
+    await plantReceipts(world, border - 1_100, border - 1_000, border - 50);
+    const node = await world.add();
+    const first = await add(world, node, ...keysUpTo(1_200));
+    await world.outcome(node.boxes.restart("a"));
+    expect(await add(world, node, `k${border - 1_100}`, ...keysUpTo(1_200))).toEqual([border - 1_100, ...first]);
+    expect(world.stored("a")).toEqual({ count: 1_200 });
+  });
+
   it("finds each receipt while its filter grows", async () => {
     await using world = new StoredWorld();
     const node = await world.add();

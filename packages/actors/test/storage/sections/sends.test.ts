@@ -38,6 +38,23 @@ describe("a send", () => {
     },
   );
 
+  it.each([2 ** 31, 2 ** 32])("takes effect once when the numbers of its channel pass %d", async (border) => {
+    await using world = new StoredWorld();
+    const plant = (key: string, sections: object) =>
+      world.plant(key, JSON.stringify({ format: 2, migrations: 0, values: {}, ...sections }));
+    const queue = [1, 10, 100, 1_000].map((by) => ({ method: "add", args: [by], at: Math.floor(world.now) }));
+    await plant("a", { sends: { "$entity.box.b": { id: "c", done: border - 3, queue } } });
+    // The receiver has handled the first send, and its response was lost.
+    await plant("b", { received: { c: { last: border - 2, rejected: {} } } });
+    const { boxes } = await world.add();
+    await world.outcome(boxes.get("a").add(0));
+    await world.clock.advance(60_000);
+    expect([world.stored("b"), world.recordOf("a")?.state ?? ""]).toEqual([
+      { count: 1_110 },
+      expect.not.stringContaining("queue"),
+    ]);
+  });
+
   it("ends although each attempt takes longer than the sender may be idle", async () => {
     await using world = new StoredWorld({ idleMs: 400 });
     const { boxes } = await world.add();
