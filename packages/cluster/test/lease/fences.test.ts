@@ -32,3 +32,21 @@ it("fourteen nodes that ask at once get their tokens without a backoff", async (
   for (const fences of nodes) fences.stop();
   expect([...floors]).toEqual(nodes.map(() => expect.any(Number)));
 });
+
+it.each([
+  [2 ** 33 - 2, (2 ** 33 - 2) * 2 ** 20],
+  [2 ** 33 - 1, undefined],
+])("the token %d gives the floor %s, so that each fence is a safe integer", async (token, floor) => {
+  const [clock, random] = [new VirtualClock(), seededRandom(1)];
+  const real = new SimulatedLeases({ clock, random }).lease(clock);
+  const acquire: typeof real.acquire = async (...request) => {
+    const held = await real.acquire(...request);
+    return held && Object.create(held, { token: { value: token }, release: { value: () => held.release() } });
+  };
+  const lease = { name: "old", ttlMs: real.ttlMs, acquire };
+  const fences = new Fences({ lease, key: "fence", clock, random, logger: quietLogger });
+  fences.renew();
+  await clock.advance(3_000);
+  expect([fences.floor(), fences.problem]).toEqual([floor, floor ? undefined : expect.stringContaining("too high")]);
+  fences.stop();
+});
