@@ -225,8 +225,8 @@ export class ActorRuntime extends ActorServices {
     return this.receptionist.names(key);
   }
 
-  onAdvertised(key: string, listener: () => void): void {
-    this.receptionist.observe(key, () => this.hooks.call("onAdvertised", listener));
+  onAdvertised(key: string, listener: () => void): () => void {
+    return this.receptionist.observe(key, () => this.hooks.call("onAdvertised", listener));
   }
 
   /** @internal */

@@ -74,6 +74,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** The choices of owners with which the shards were last reviewed. */
   #choices: unknown;
   readonly #leave: GroupLeave;
+  /** Set for a type without a store. */
+  readonly #unwatchStoredHosts: (() => void) | undefined;
 
   /** @param claimants the members that have claimed a shard of this node's types while they were joining here */
   constructor(
@@ -119,7 +121,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.#timer = new DeadlineTimer(clock, (now) => this.#wake(now));
     services.shared.taskDrain.groups.add(this.tasks);
     if (hasStore) this.storage = new TypeStorage(this);
-    else warnOfStoredHosts(services, collectionOf(type), () => !this.isStopped);
+    else this.#unwatchStoredHosts = warnOfStoredHosts(services, collectionOf(type));
   }
 
   /** Whether the program has raised the time limit of hooks. */
@@ -318,6 +320,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   stop(): number {
     this.isStopped = true;
     this.services.shared.taskDrain.groups.delete(this.tasks);
+    this.#unwatchStoredHosts?.();
     this.#timer.stop();
     this.table.stop();
     this.delays?.stop();

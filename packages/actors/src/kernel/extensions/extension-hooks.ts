@@ -11,7 +11,7 @@ export class ExtensionHooks {
   readonly #logger: Logger;
   readonly #handover: HandoverTally;
   readonly #leaveHooks = new Set<() => Promise<void>>();
-  readonly #stopListeners: (() => void)[] = [];
+  readonly #stopListeners = new Set<() => void>();
   readonly #explanations = new Map<string, () => unknown>();
   #isStopped = false;
   #onProgress = () => {};
@@ -53,14 +53,16 @@ export class ExtensionHooks {
     if (this.#sentWhileLeaving <= SENT_WHILE_LEAVING_BYTES) this.progressed();
   }
 
-  onStop(listener: () => void): void {
-    if (this.#isStopped) this.call("onStop", listener);
-    else this.#stopListeners.push(listener);
+  onStop(listener: () => void): () => void {
+    const call = () => this.call("onStop", listener);
+    if (this.#isStopped) call();
+    else this.#stopListeners.add(call);
+    return () => this.#stopListeners.delete(call);
   }
 
   stop(): void {
     this.#isStopped = true;
-    for (const listener of this.#stopListeners) this.call("onStop", listener);
+    for (const call of this.#stopListeners) call();
   }
 
   explainWith(name: string, explain: () => unknown): void {

@@ -24,11 +24,14 @@ export class HeapShare {
     this.#groups.set(group, makeRoom);
   }
 
+  remove(group: ShardGroup): void {
+    this.#groups.delete(group);
+  }
+
   /** Makes room for an entity that starts: at the limit, passivates entities of the type that uses the most memory. */
   starts(starting: ShardGroup): void {
     let [bytes, largest] = [0, starting];
     for (const group of this.#groups.keys()) {
-      if (group.isStopped) this.#groups.delete(group);
       bytes += group.running * bytesOf(group);
       if (group.running * bytesOf(group) > largest.running * bytesOf(largest)) largest = group;
     }

@@ -230,7 +230,10 @@ export class NodeEntities {
     if (known === undefined || host === undefined) return;
     host.withdraw();
     await detached(() => this.#ownership.unhost(type));
-    if (known.host === host && !this.#ownership.isClosed) known.host = undefined;
+    if (known.host !== host || this.#ownership.isClosed) return;
+    known.host = undefined;
+    this.#heapShare.remove(host.group);
+    if (known.plan !== undefined) known.plan.census = undefined;
   }
 
   /**

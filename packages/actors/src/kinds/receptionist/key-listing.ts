@@ -16,7 +16,7 @@ export class KeyListing {
   readonly #actors = new Map<string, RegisteredActor>();
   readonly #readers = new Set<ConflatingChannel<readonly ActorRef[]>>();
   /** Called after every change. */
-  readonly observers: (() => void)[] = [];
+  readonly observers = new Set<() => void>();
   #listing: readonly ActorRef[] | undefined;
   #names: ReadonlyMap<string, string> | undefined;
 
@@ -25,7 +25,7 @@ export class KeyListing {
   }
 
   get isUnused(): boolean {
-    return this.#actors.size === 0 && this.#readers.size === 0 && this.observers.length === 0;
+    return this.#actors.size === 0 && this.#readers.size === 0 && this.observers.size === 0;
   }
 
   add(origin: string, registration: Registration): void {

@@ -130,9 +130,13 @@ export class NodeReceptionist implements Receptionist {
     return this.#lists.get(key)?.names ?? new Map();
   }
 
-  /** Calls `listener` after each change under a key, until the system stops. */
-  observe(key: string, listener: () => void): void {
-    this.#list(key).observers.push(listener);
+  /** Calls `listener` after each change under a key. @returns a function that removes the listener */
+  observe(key: string, listener: () => void): () => void {
+    const list = this.#list(key);
+    list.observers.add(listener);
+    return () => {
+      if (list.observers.delete(listener)) this.#drop(key, list);
+    };
   }
 
   /**
@@ -241,7 +245,8 @@ export class NodeReceptionist implements Receptionist {
   }
 
   #drop(key: string, list: KeyListing): void {
-    if (list.isUnused) this.#lists.delete(key);
+    // An observer may have dropped this list during a notification, and the key may have a new list.
+    if (list.isUnused && this.#lists.get(key) === list) this.#lists.delete(key);
   }
 
   #toRef(origin: string, { actor, shape }: Registration): ActorRef {

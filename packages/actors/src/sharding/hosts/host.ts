@@ -23,13 +23,13 @@ export class Host implements StorageHost {
   readonly #services: ActorServices;
   readonly #options: HostOptions;
   readonly #machine = new HostMachine();
-  readonly #unwatch: () => void;
+  /** The functions that remove the listeners of this host. */
+  readonly #endings: readonly (() => void)[];
   readonly #timer: DeadlineTimer;
   #endOffer: (() => void) | undefined;
   #reason: RestReason | undefined;
   #endRest: (() => void) | undefined;
   #wasCordoned = false;
-  #hasTimer = false;
   #isPreparing = false;
   #reviews = 0;
 
@@ -37,7 +37,10 @@ export class Host implements StorageHost {
     this.#services = services;
     this.#options = options;
     this.#timer = new DeadlineTimer(services.node.clock, () => this.#review());
-    this.#unwatch = services.shared.readinessGate.onChange(options.hostsKey, () => this.#review());
+    this.#endings = [
+      services.shared.readinessGate.onChange(options.hostsKey, () => this.#review()),
+      services.onStop(() => this.#timer.stop()),
+    ];
     this.#review();
   }
 
@@ -96,7 +99,7 @@ export class Host implements StorageHost {
 
   leave(): void {
     this.#machine.isLeaving = true;
-    this.#unwatch();
+    for (const end of this.#endings) end();
     this.#timer.stop();
     this.#review();
   }
@@ -120,17 +123,11 @@ export class Host implements StorageHost {
       this.#endOffer ??= this.#options.offer(() => this.#advertiseRest(undefined));
       return;
     }
-    if (offersFrom < Infinity) this.#wakeBy(offersFrom);
+    if (offersFrom < Infinity) this.#timer.ringBy(offersFrom);
     const { state } = this.#machine;
     if (state.kind !== "ready") this.#advertiseRest(state.kind === "resting" ? state.reason : undefined);
     this.#endOffer?.();
     this.#endOffer = undefined;
-  }
-
-  #wakeBy(at: number): void {
-    if (!this.#hasTimer) this.#services.onStop(() => this.#timer.stop());
-    this.#hasTimer = true;
-    this.#timer.ringBy(at);
   }
 
   #offersFrom(now: number): number {

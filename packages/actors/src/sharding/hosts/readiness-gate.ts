@@ -25,9 +25,7 @@ export class ReadinessGate {
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
   /** The same for the sets that fail after they have passed. They are only reported. */
   readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
-  /** The listeners, with the key under which the hosts of their type are advertised. */
-  readonly #listeners = new Map<() => void, string>();
-  readonly #watchedKeys = new Set<string>();
+  readonly #listeners = new Set<() => void>();
   #endings: readonly (() => void)[] = [];
   #isReviewDue = false;
 
@@ -81,9 +79,13 @@ export class ReadinessGate {
    * @returns a function that removes the listener
    */
   onChange(hostsKey: string, listener: () => void): () => void {
-    this.#listeners.set(listener, hostsKey);
-    if (this.isUnproven) this.#watch(hostsKey);
-    return () => this.#listeners.delete(listener);
+    const keys = [UNPROVEN_KEY, hostsKey, restingKey(hostsKey)];
+    const endings = keys.map((key) => this.#services.onAdvertised(key, this.#reviewSoon));
+    this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+      for (const end of endings) end();
+    };
   }
 
   #announce(): void {
@@ -94,7 +96,6 @@ export class ReadinessGate {
       services.advertise(DRAINING_KEY, "yes"),
       services.onChange(this.#reviewSoon),
     ];
-    for (const hostsKey of this.#listeners.values()) this.#watch(hostsKey);
     services.explainWith("probation", () => (this.isUnproven ? { failedChecks: this.failedChecks } : undefined));
     services.explainWith("unready", () =>
       this.#relapsed.size > 0 ? { failedChecks: [...this.#relapsed.values()].flat() } : undefined,
@@ -103,13 +104,6 @@ export class ReadinessGate {
       this.knowsHosts = true;
       this.#review();
     });
-  }
-
-  #watch(hostsKey: string): void {
-    for (const key of [UNPROVEN_KEY, hostsKey, restingKey(hostsKey)]) {
-      if (!this.#watchedKeys.has(key)) this.#services.onAdvertised(key, this.#reviewSoon);
-      this.#watchedKeys.add(key);
-    }
   }
 
   /** Calls the listeners in a microtask. They change gossiped tags, which is not allowed while a change is reported. */
@@ -121,6 +115,6 @@ export class ReadinessGate {
 
   #review(): void {
     this.#isReviewDue = false;
-    for (const listener of this.#listeners.keys()) detached(listener);
+    for (const listener of this.#listeners) detached(listener);
   }
 }

@@ -14,17 +14,17 @@ export class FiniteRuns {
   readonly #key: string;
   readonly #declared: boolean | undefined;
   readonly #timer: DeadlineTimer;
-  #withdraw: (() => void) | undefined;
+  /** Set while this node advertises the guess. They withdraw the tag, and remove the listener for the node's stop. */
+  #endings: readonly (() => void)[] | undefined;
 
   constructor(services: ActorServices, type: string, declared: boolean | undefined) {
     this.#services = services;
     this.#key = `${hostsKey(type)}/finishes`;
     this.#declared = declared;
     this.#timer = new DeadlineTimer(services.node.clock, () => {
-      this.#withdraw?.();
-      this.#withdraw = undefined;
+      for (const end of this.#endings ?? []) end();
+      this.#endings = undefined;
     });
-    services.onStop(() => this.#timer.stop());
   }
 
   willFinish(ageMs: number): boolean {
@@ -33,7 +33,7 @@ export class FiniteRuns {
 
   finished(): void {
     if (this.#declared !== undefined) return;
-    this.#withdraw ??= this.#services.advertise(this.#key, "yes");
+    this.#endings ??= [this.#services.advertise(this.#key, "yes"), this.#services.onStop(() => this.#timer.stop())];
     this.#timer.ringAt(this.#services.node.clock.now() + GUESS_MS);
   }
 }

@@ -60,6 +60,7 @@ export class StoreAgreement {
   readonly #context: StoreAgreementContext;
   readonly #timer: DeadlineTimer;
   readonly #preparation: Preparation;
+  readonly #unwatch: () => void;
   #own: Tag | undefined;
   /** The database of the cluster. Once an actor has loaded somewhere, it stays until its hosts find it replaced. */
   #expected: Tag | undefined;
@@ -78,7 +79,7 @@ export class StoreAgreement {
     this.#context = context;
     this.#preparation = new Preparation(context, services.node.clock.now());
     this.#timer = new DeadlineTimer(services.node.clock, (now) => this.#review(now));
-    services.onAdvertised(offersKey(owner), () => this.reviewSoon());
+    this.#unwatch = services.onAdvertised(offersKey(owner), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
     void services.caughtUp().then(() => this.reviewSoon());
     this.reviewSoon();
@@ -109,6 +110,7 @@ export class StoreAgreement {
 
   stop(): void {
     this.#isStopped = true;
+    this.#unwatch();
     this.#timer.stop();
     this.#advertise(undefined);
     this.#endWaiting("this node no longer hosts it");
@@ -166,7 +168,8 @@ export class StoreAgreement {
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
-    // Each offer goes to all members. So a new host waits until it knows their tag, and has proven it.
+    // Advertise no offer while this node's tag may still change, because each offer costs a message to every member.
+    // The tag may change while a joining node knows no other host, and while the node proves that it has their database.
     const isUnaware = user === undefined && services.node.member(self.id)?.status === "joining";
     const mayChangeTag = !this.isAgreed && (isUnaware || (this.#own !== tag && this.#lastAttempt === "running"));
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
@@ -280,16 +283,18 @@ export class StoreAgreement {
 /**
  * Warns once if this node hosts a type without a store, and other hosts have one. That is allowed while a rolling
  * restart adds or removes a store.
+ *
+ * @returns a function that must be called when this node no longer hosts the type
  */
-export function warnOfStoredHosts(services: ActorServices, owner: string, isHosted: () => boolean): void {
+export function warnOfStoredHosts(services: ActorServices, owner: string): () => void {
   let hasWarned = false;
   const check = () => {
-    if (hasWarned || !isHosted() || services.advertised(offersKey(owner)).size === 0) return;
+    if (hasWarned || services.advertised(offersKey(owner)).size === 0) return;
     hasWarned = true;
     const what =
       "other hosts of a type have a store and this node has none, so its actors miss their values and alarms";
     services.node.logger.warn({ type: owner }, `${what}. Give all hosts the same store`);
   };
-  services.onAdvertised(offersKey(owner), check);
   check();
+  return services.onAdvertised(offersKey(owner), check);
 }
