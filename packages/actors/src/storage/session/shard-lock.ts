@@ -123,6 +123,17 @@ export class ShardLock {
     return this.#owner.name;
   }
 
+  /** @internal The owner that has used the lock last. */
+  get owner(): LockOwner {
+    return this.#owner;
+  }
+
+  /** @internal Whether a new object would act the same, so that the node may forget this one. */
+  get isBlank(): boolean {
+    const isRefusing = this.#clock.now() < (this.#refusal?.until ?? -Infinity);
+    return this.phase === "free" && this.#users === 0 && !this.#mayBeStored && !isRefusing && !this.wasAskedFor;
+  }
+
   /** `releasing`: the record has to be removed. */
   get phase(): "free" | "acquiring" | "held" | "releasing" {
     if (this.#pending !== undefined || this.#isAhead) return "acquiring";

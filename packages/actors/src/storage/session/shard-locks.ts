@@ -65,6 +65,8 @@ export class ShardLocks {
   readonly #dueAt = new Map<ShardLock, number>();
   /** The locks that a member has asked for. That member may be waiting until their records are removed. */
   readonly #asked = new WeakSet<ShardLock>();
+  /** The owners that have stopped on this node. */
+  readonly #removed = new WeakSet<LockOwner>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
@@ -83,7 +85,8 @@ export class ShardLocks {
       const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
       if (context.mayHaveRival()) this.#ahead.reset();
       for (const lock of held) if (!this.#ahead.keeps(lock.ownerName)) lock.releaseIfUnused(now);
-      if (held.length > 0) this.#sweep.ringAt(now + UNUSED_MS);
+      const hasLeftovers = this.#forgetRemoved();
+      if (held.length > 0 || hasLeftovers) this.#sweep.ringAt(now + UNUSED_MS);
     });
   }
 
@@ -151,6 +154,12 @@ export class ShardLocks {
     if (this.#locks.size > 0) this.#locks.get(keyOf(owner, shard))?.release();
   }
 
+  /** @internal Forgets the locks of an owner that has stopped, in the first sweep after their release. */
+  remove(owner: LockOwner): void {
+    this.#removed.add(owner);
+    this.#sweep.ringBy(this.#now() + UNUSED_MS);
+  }
+
   /** @internal Fails the actors that wait for locks of an owner. */
   failWaiting(owner: LockOwner, error: Error): void {
     for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
@@ -205,6 +214,17 @@ export class ShardLocks {
       this.#locks.get(keyOf(owner, shard)) ?? new ShardLock(owner, shard, this.#context.node.clock, this.#due);
     this.#locks.set(lock.key, lock);
     return lock;
+  }
+
+  /** @returns whether a removed owner has a lock that cannot be forgotten yet */
+  #forgetRemoved(): boolean {
+    let hasLeftovers = false;
+    for (const lock of this.#locks.values()) {
+      if (!this.#removed.has(lock.owner)) continue;
+      if (lock.isBlank && !this.#busy.has(lock) && !this.#dueAt.has(lock)) this.#locks.delete(lock.key);
+      else hasLeftovers = true;
+    }
+    return hasLeftovers;
   }
 
   readonly #due = (lock: ShardLock, at = this.#now()): void => {

@@ -326,6 +326,7 @@ export class StoreSession {
 
   remove(owner: LockOwner): void {
     this.#identity.remove(owner);
+    this.holds.remove(owner);
     this.tenants.delete(owner);
     this.aside.delete(owner);
   }
