@@ -49,11 +49,13 @@ const SPEC_NAMES = [
 interface Known {
   readonly calls: MovingCalls;
   readonly target: MovingTarget;
+  /** The functions that remove its observers from the receptionist. */
+  readonly endings: readonly (() => void)[];
   host: SingletonHost | undefined;
   /** Whether this node has ceased to host it. */
   wasHosted?: boolean;
   /** Set for a stored job. */
-  mayReturn?: JobLockContext["mayReturn"];
+  mayReturn?: JobLockContext["mayReturn"] | undefined;
   /** What the claims of this node tell the other members, and the function that receives what others have told. */
   note?: string | undefined;
   onNote?: ((note: string) => void) | undefined;
@@ -160,7 +162,9 @@ export class NodeSingletons {
     host.withdraw();
     known.wasHosted = true;
     await this.#ownership.unhost(name);
-    if (known.host === host && !this.#ownership.isClosed) known.host = known.note = known.onNote = undefined;
+    if (known.host !== host || this.#ownership.isClosed) return;
+    known.host = known.mayReturn = known.note = known.onNote = undefined;
+    this.#forgetStopped();
   }
 
   /**
@@ -273,12 +277,32 @@ export class NodeSingletons {
       whyNone: () => this.#whyNone(name),
       limit: [this.#runtime.node.singletons.bufferSize, "settings.singletons.bufferSize"],
     });
-    const fresh: Known = { calls, target: new MovingTarget(calls, name), host: undefined };
-    this.#receptionist.observe(key.id, () => calls.flush());
-    for (const tag of [hostsKey(name), versionedKey(name), failedKey(name), restingKey(hostsKey(name))])
-      this.#receptionist.observe(tag, () => fresh.host?.review());
+    const tags = [hostsKey(name), versionedKey(name), failedKey(name), restingKey(hostsKey(name))];
+    const endings = [
+      this.#receptionist.observe(key.id, () => calls.flush()),
+      ...tags.map((tag) => this.#receptionist.observe(tag, () => fresh.host?.review())),
+    ];
+    const fresh: Known = { calls, target: new MovingTarget(calls, name), endings, host: undefined };
     this.#known.set(name, fresh);
     return fresh;
+  }
+
+  /** Forgets the singletons that this node no longer hosts. A singleton with open calls stays until a later stop. */
+  #forgetStopped(): void {
+    for (const [name, { calls, endings, host, wasHosted }] of this.#known) {
+      if (!wasHosted || host !== undefined || !calls.isIdle) continue;
+      this.#known.delete(name);
+      for (const end of endings) end();
+      calls.retire(() => this.#callsOfForgotten(name));
+    }
+  }
+
+  /** The references to a forgotten singleton keep working. They share one queue with new references, to keep the order. */
+  #callsOfForgotten(name: string): MovingCalls | undefined {
+    if (this.#stopped) return undefined;
+    const known = this.#find(name);
+    known.wasHosted = true;
+    return known.calls;
   }
 
   /** Why there is no instance, or why this node does not know it. */

@@ -88,6 +88,8 @@ export class MovingCalls {
    */
   #underWay = 0;
   #stopped = false;
+  /** Set by {@link retire}. */
+  #successor: (() => MovingCalls | undefined) | undefined;
   readonly #guard: OwnerGuard;
 
   constructor(runtime: ActorServices, place: MovingPlace) {
@@ -100,6 +102,21 @@ export class MovingCalls {
     return this.#waiting.length;
   }
 
+  /** @internal Whether no call waits or is in flight. */
+  get isIdle(): boolean {
+    return this.#waiting.length === 0 && this.#inFlight === 0;
+  }
+
+  /**
+   * @internal Passes all later calls on, so that the node can forget this idle object while references still use it.
+   *
+   * @param successor returns the object that takes a call. If it returns undefined, the call fails with `SHUT_DOWN`
+   */
+  retire(successor: () => MovingCalls | undefined): void {
+    this.#successor = successor;
+    this.stop();
+  }
+
   /** Sends a call, or queues it. Most calls are sent at once and succeed, so only the others get a `MovingCall`. */
   make(
     to: MovingTarget,
@@ -109,6 +126,8 @@ export class MovingCalls {
     intercepted: ActorCall | undefined,
     tally?: CallTally,
   ): Promise<unknown> {
+    const successor = this.#successor?.();
+    if (successor !== undefined) return successor.make(to, method, args, options, intercepted, tally);
     const isOver = this.#stopped || this.#guard.isDown;
     if (isOver || options?.signal?.aborted) {
       return tallied(

@@ -245,3 +245,21 @@ describe("calls to a singleton without an instance", () => {
     expect(await simulation.clock.settle(late)).toMatch(/SHUT_DOWN|TIMED_OUT/);
   });
 });
+
+describe("a reference to a singleton that its node has stopped", () => {
+  it("keeps the order of calls with a newer reference, and fails after the shutdown", async () => {
+    await using simulation = new Simulation();
+    const { clock } = simulation;
+    const [a] = await simulation.form(2);
+    const older = a.singleton.host("counter", Counter, new Log());
+    await clock.settle(older.increment());
+    await clock.settle(a.singleton.stop("counter"));
+    const newer = a.singleton.proxy("counter", Counter);
+    const calls = [older.increment(), newer.increment(), older.increment()];
+    a.singleton.host("counter", Counter, new Log());
+    expect(await clock.settle(Promise.all(calls))).toEqual([2, 3, 4]);
+    await clock.settle(a.singleton.stop("counter"));
+    await clock.settle(a.shutdown());
+    await expect(older.increment()).rejects.toMatchObject({ code: "SHUT_DOWN" });
+  });
+});
