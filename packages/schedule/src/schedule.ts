@@ -40,8 +40,8 @@ export interface RunningSchedule extends Schedule {
   stop(): Promise<void>;
 }
 
-/** By name. A name stays, without a schedule, after `stop`. */
-const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule | undefined>>();
+/** The schedules of each node, by name. */
+const known = new WeakMap<ActorRuntime, Map<string, NodeSchedule>>();
 
 /**
  * Runs a function at the times of a cron expression, once in the whole cluster. Call `schedule` on every node that may
@@ -83,7 +83,7 @@ export function schedule(
   const resolved = resolveOptions(name, options, services.node);
   const times = new CronTimes(name, expression, resolved.timezone, wallTime(services.node.clock));
   const schedules = schedulesOf(services);
-  if (schedules.get(name) !== undefined) {
+  if (schedules.has(name)) {
     throw new ActorError(
       "NAME_TAKEN",
       `This node has a schedule ${name} already. To change it, await its stop() first.`,
@@ -102,7 +102,7 @@ export function schedule(
   // An occurrence that fails on a broken release is lost, and one that waits for a healthy host only runs late.
   host?.canWait(Math.min(resolved.lateMs / 2, LONGEST_WAIT_MS));
   services.singletons.onNote(entry.singleton, (note) => entry.read([note]));
-  if (!schedules.has(name)) services.onAdvertised(progressKey(name), () => schedules.get(name)?.read());
+  const unwatch = services.onAdvertised(progressKey(name), () => entry.read());
   schedules.set(name, entry);
   return {
     name,
@@ -115,22 +115,23 @@ export function schedule(
     runNow: () => actor.runNow(),
     async stop() {
       await entry.stop();
-      if (schedules.get(name) === entry) schedules.set(name, undefined);
+      unwatch();
+      if (schedules.get(name) === entry) schedules.delete(name);
     },
   };
 }
 
-function schedulesOf(services: ActorRuntime): Map<string, NodeSchedule | undefined> {
+function schedulesOf(services: ActorRuntime): Map<string, NodeSchedule> {
   const existing = known.get(services);
   if (existing !== undefined) return existing;
-  const schedules = new Map<string, NodeSchedule | undefined>();
+  const schedules = new Map<string, NodeSchedule>();
   services.explainWith("schedule", () => {
-    const jobs = [...schedules.values()].flatMap((each) => each?.explain() ?? []);
+    const jobs = [...schedules.values()].map((each) => each.explain());
     // Reports and metrics cut long lists.
     return jobs.sort((a, b) => Number(hasTrouble(b)) - Number(hasTrouble(a)));
   });
   services.onStop(() => {
-    for (const each of schedules.values()) each?.end();
+    for (const each of schedules.values()) each.end();
   });
   known.set(services, schedules);
   return schedules;

@@ -108,7 +108,8 @@ export class StoredJob implements RunReservations {
   /** Resolves when the record has been read and no other node has the job, or when {@link problem} says why not. */
   async check(): Promise<void> {
     await this.#firstStep();
-    // The problem that has kept the record from being read may be over.
+    // If the record is still unread, ask for the lock and wait again, because `problem` may be from an outage that has
+    // ended.
     if (!this.hasStarted && (await this.#holds())) await this.#firstStep();
     // Check the lock last, because another node can take the job during any wait.
     if (this.hasStarted) await this.#holds();
