@@ -28,7 +28,6 @@ export class CheckRunner {
   constructor(system: ClusterSystem, check: () => Promise<unknown>) {
     this.#services = actorsOf(system);
     this.#readinessGate = ReadinessGate.of(this.#services).begin();
-    this.#services.onStop(() => this.#over.abort());
     this.#check = check;
     void detached(() => this.#repeat());
   }
@@ -62,6 +61,7 @@ export class CheckRunner {
     const { signal } = this.#over;
     if (this.#isRepeating) return;
     this.#isRepeating = true;
+    const unwatch = this.#services.onStop(() => this.#over.abort());
     await (this.#hasPassed || this.#services.caughtUp());
     const isDue = () => !signal.aborted && !this.#isPassing;
     for (let step = 0; isDue(); step++) {
@@ -69,6 +69,7 @@ export class CheckRunner {
       await this.#check();
       if (isDue()) await sleep(this.#services.node.clock, this.#hasPassed ? PAUSE_MS.longest : pauseMs, signal);
     }
+    unwatch();
     this.#isRepeating = false;
   }
 }

@@ -31,7 +31,7 @@ export class OwnersCheck {
     const { signal } = this.#over;
     const end = () => this.#over.abort();
     this.#hasBegun = true;
-    services.onStop(end);
+    signal.addEventListener("abort", services.onStop(end));
     void Promise.race([ownersReachable(services, signal), sleep(services.node.clock, DEADLINE_MS, signal)]).then(end);
   }
 }

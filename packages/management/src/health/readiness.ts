@@ -1,8 +1,8 @@
 import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/extension";
-import { endOf } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
+import { endSignalOf } from "../end-signal.js";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 import { CheckRunner } from "./check-runner.js";
 import { loopCheck } from "./loop-check.js";
@@ -22,7 +22,7 @@ export class Readiness {
   /** Undefined without checks, and on a client, which hosts nothing. */
   readonly #runner: CheckRunner | undefined;
   readonly #owners: OwnersCheck;
-  #wasDowned = false;
+  readonly #ended: AbortSignal;
   /** The checks in progress. Any client may ask, so all that ask at the same time share one run. */
   #running: Promise<Readonly<Record<string, CheckReport>>> | undefined;
 
@@ -32,14 +32,13 @@ export class Readiness {
     this.#owners = new OwnersCheck(system);
     const isHeldBack = Object.keys(checks).length > 0 && !actorsOf(system).node.isClient;
     this.#runner = isHeldBack ? new CheckRunner(system, () => this.ready(false)) : undefined;
-    void endOf(system).then(({ reason }) => {
-      this.#wasDowned = reason === "downed";
-    });
+    this.#ended = endSignalOf(system);
   }
 
   /** Depends on nothing but this process, so that no failure elsewhere makes a supervisor restart it. */
   live(): LiveReport {
-    return { status: this.#wasDowned || this.#system.cluster.situation.code === "DOWN" ? "downed" : "live" };
+    const isDowned = this.#ended.reason === "downed" || this.#system.cluster.situation.code === "DOWN";
+    return { status: isDowned ? "downed" : "live" };
   }
 
   /** @param detailed whether the client may learn the names of other nodes, and the messages of errors */

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
-import { endOf } from "@rollcall/cluster/internal";
 import { detached, formatEndpoint } from "@rollcall/core";
+import { endSignalOf } from "../end-signal.js";
 import { handlerOf } from "./handler.js";
 import { Management } from "./management.js";
 import { type ManagementOptions, readManagementOptions } from "./options.js";
@@ -51,15 +51,19 @@ export async function managementServer(
   management.nodes.place ??= { port: complete.advertisedPort ?? actual, path: "" };
   server.on("request", handlerOf(management));
   let closed: Promise<void> | undefined;
-  const close = () => {
-    management.endStreams();
+  const ended = endSignalOf(system);
+  const closeServer = () => {
+    ended.removeEventListener("abort", closeServer);
     closed ??= end(server);
     return closed;
   };
+  const close = () => {
+    management.endStreams();
+    return closeServer();
+  };
   // The streams end by themselves then, after the last events.
-  void endOf(system).then(() => {
-    closed ??= end(server);
-  });
+  if (ended.aborted) void closeServer();
+  else ended.addEventListener("abort", closeServer);
   return { url: `http://${formatEndpoint({ host: address, port: actual })}`, close, [Symbol.asyncDispose]: close };
 }
 
