@@ -51,6 +51,8 @@ class User {
   readonly #events = new EventEmitter();
   #requests = 0;
   #position = -1;
+  #id = -1;
+  #isCompacted = false;
   #draft = "";
   #approval = "";
 
@@ -109,10 +111,15 @@ class User {
   }
 
   #read(line: string): void {
-    if (line.startsWith("id:") && line !== `id: ${++this.#position}`)
-      report({ kind: "wrong", what: `chat ${this.#chat} expected ${this.#position}, and got ${line}` });
+    if (line.startsWith("id:")) this.#id = Number(line.slice("id:".length));
     if (!line.startsWith("data:")) return;
     const { id, text, type } = JSON.parse(line.slice("data:".length));
+    // A compacted answer is a `begin` under the reader's own id, and one `text` under the id of its last token.
+    const step = this.#id - this.#position;
+    if (!(step === 1 || (step === 0 && type === "begin") || (step > 1 && this.#isCompacted)))
+      report({ kind: "wrong", what: `chat ${this.#chat} got ${this.#id} after ${this.#position}` });
+    this.#isCompacted = step === 0;
+    this.#position = this.#id;
     if (type === "begin" || type === "failed") this.#draft = "";
     if (type === "text") this.#draft += text;
     if (type === "approval") this.#approval = id;

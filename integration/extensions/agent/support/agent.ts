@@ -14,10 +14,12 @@ export const chromium = await findServer("chromium", findChromium);
 /** The variables of a developer's shell must not lead the example to real servers. */
 const UNSET = { DATABASE_URL: "", MODEL_URL: "", REFUND_URL: "", MANAGEMENT_PORT: "", HTTP_HOST: "127.0.0.1" };
 
-/** One process of the example with SQLite, and a browser that shows a chat. */
-export async function openAgent(env: NodeJS.ProcessEnv = {}) {
+export const newDatabase = () => join(temporaryFolder("agent", onTestFinished), "data/chats.db");
+
+/** One process of the example with SQLite. */
+export async function startAgent(env: NodeJS.ProcessEnv, path = newDatabase()) {
   const port = await freePort();
-  const args = [`${port}`, join(temporaryFolder("agent", onTestFinished), "data/chats.db")];
+  const args = [`${port}`, path];
   const start = async () => {
     const started = startProgram(join(REPOSITORY, "examples/agent/dist/main.js"), { args, env: { ...UNSET, ...env } });
     onTestFailed(() => console.log(started.stderr));
@@ -25,25 +27,34 @@ export async function openAgent(env: NodeJS.ProcessEnv = {}) {
     return started;
   };
   let program = await start();
+  return {
+    origin: `http://127.0.0.1:${port}`,
+    async restart(signal: NodeJS.Signals) {
+      const exit = await program.kill(signal);
+      program = await start();
+      return exit;
+    },
+  };
+}
+
+/** The same, with a browser that shows a chat. */
+export async function openAgent(env: NodeJS.ProcessEnv = {}) {
+  const { origin, restart } = await startAgent(env);
   const browser = await Browser.start(chromium as Chromium, [], onTestFinished);
-  const { faults, page } = await browser.open(`http://127.0.0.1:${port}/`);
+  const { faults, page } = await browser.open(`${origin}/`);
   page.on("dialog", (dialog) => dialog.accept());
   const click = (name: string) => page.getByRole("button", { name }).click();
   return {
     page,
     faults,
     click,
+    restart,
     url: page.url().replace("#", "chats/"),
     shows: (...texts: unknown[]) => expect.poll(() => page.locator("p").allTextContents()).toEqual(texts),
     async ask(question: string) {
       await expect.poll(() => page.getByLabel("Question").inputValue()).toBe("");
       await page.getByLabel("Question").fill(question);
       await click("Ask");
-    },
-    async restart(signal: NodeJS.Signals) {
-      const exit = await program.kill(signal);
-      program = await start();
-      return exit;
     },
   };
 }

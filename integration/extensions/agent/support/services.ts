@@ -37,6 +37,16 @@ export class Completion {
     this.response.end("data: [DONE]\n\n");
   }
 
+  /** Ends an answer that has reached the model's limit. */
+  cutOff(): void {
+    this.#send({ delta: {}, finish_reason: "length" });
+    this.response.end("data: [DONE]\n\n");
+  }
+
+  refuse(error: object): void {
+    this.response.writeHead(400, { "content-type": "application/json" }).end(JSON.stringify({ error }));
+  }
+
   #send(choice: object): void {
     this.response.write(`data: ${JSON.stringify({ choices: [{ index: 0, ...choice }] })}\n\n`);
   }
