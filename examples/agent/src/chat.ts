@@ -1,16 +1,11 @@
 import { randomUUID } from "node:crypto";
-import { DistributedActor, followList, hasTask, startTask, stopTask, type TaskRun } from "@rollcall/cluster/actors";
+import { DistributedActor, hasTask, startTask, stopTask, type TaskRun } from "@rollcall/cluster/actors";
 import type { ModelMessage } from "ai";
 import { streamAnswer } from "./model.js";
 import { type Refund, refund } from "./refund.js";
+import { type ChatEvent, Transcript } from "./transcript.js";
 
 const MAX_MESSAGES = 100;
-
-/** What readers see. `begin` and `failed` take back the text of an answer that has not ended. */
-type ChatEvent =
-  | { readonly type: "begin" | "end" | "stopped" | "failed" | "approved" | "deleted" }
-  | { readonly type: "question" | "text" | "result"; readonly text: string }
-  | { readonly type: "approval"; readonly id: string; readonly input: Refund };
 
 interface ToolCall {
   /** Names the approval, and is the idempotency key. The ids that a model makes need not be unique. */
@@ -20,8 +15,8 @@ interface ToolCall {
 }
 
 export class Chat extends DistributedActor.with("ask", "decide", "stop", "delete", { queries: ["events"] }) {
-  get #events() {
-    return this.context.storage.list<ChatEvent>("events");
+  get #transcript() {
+    return new Transcript(this.context.storage);
   }
 
   /** What the model sees: only complete messages. */
@@ -37,7 +32,7 @@ export class Chat extends DistributedActor.with("ask", "decide", "stop", "delete
   ask(text: string): boolean {
     if (hasTask(this.context.storage, "answer") || this.#calls.length > 0) return false;
     this.#messages.append({ role: "user", content: text });
-    this.#events.append({ type: "question", text });
+    this.#transcript.append({ type: "question", text });
     startTask(this.context.storage, "answer");
     return true;
   }
@@ -45,52 +40,64 @@ export class Chat extends DistributedActor.with("ask", "decide", "stop", "delete
   decide(id: string, isApproved: boolean): boolean {
     if (this.#calls[0]?.id !== id || hasTask(this.context.storage, "refund")) return false;
     if (isApproved) {
-      this.#events.append({ type: "approved" });
+      this.#transcript.append({ type: "approved" });
       startTask(this.context.storage, "refund");
     } else this.#finishCall("The refund was denied.");
     return true;
   }
 
   stop(): void {
-    if (stopTask(this.context.storage, "answer")) this.#events.append({ type: "stopped" });
+    if (hasTask(this.context.storage, "answer")) this.#endAnswer({ type: "stopped" });
   }
 
   delete(): boolean {
     if (hasTask(this.context.storage, "refund")) return false;
     stopTask(this.context.storage, "answer");
+    stopTask(this.context.storage, "compact");
     this.context.storage.delete("calls");
     this.#messages.delete();
-    // Unlike clear(), trim(0) keeps counting, so a reader with an old position gets the next event.
-    this.#events.trim(0);
-    this.#events.append({ type: "deleted" });
+    this.#transcript.delete();
     return true;
   }
 
   async *events(from: number) {
-    yield* followList(this.#events, from);
+    yield* this.#transcript.follow(from);
+  }
+
+  onStart(): void {
+    const { storage } = this.context;
+    const isPlanned = hasTask(storage, "answer") || hasTask(storage, "compact");
+    if (!isPlanned && !this.#transcript.isCompact) startTask(storage, "compact");
   }
 
   onTask(name: string, { signal }: TaskRun): Promise<void> {
+    if (name === "compact") return this.#transcript.compact(signal);
     return name === "refund" ? this.#refund(signal) : this.#answer(signal);
   }
 
   onTaskFailed(name: string): void {
     if (name === "refund") this.#finishCall("The refund was not confirmed. Check the order before you try again.");
-    else this.#events.append({ type: "failed" });
+    else if (name === "answer") this.#endAnswer({ type: "failed" });
+  }
+
+  #endAnswer(event: ChatEvent): void {
+    stopTask(this.context.storage, "answer");
+    this.#transcript.append(event);
+    startTask(this.context.storage, "compact");
   }
 
   async #answer(signal: AbortSignal): Promise<void> {
     const latest = await this.#messages.slice(-MAX_MESSAGES);
     signal.throwIfAborted();
-    this.#events.append({ type: "begin" });
+    this.#transcript.append({ type: "begin" });
     const { messages, calls } = await streamAnswer(latest, signal, (text) => {
-      this.#events.append({ type: "text", text });
+      this.#transcript.append({ type: "text", text });
     });
     signal.throwIfAborted();
     // The task's deletion commits together with its result, so a crash cannot repeat a complete answer.
-    stopTask(this.context.storage, "answer");
     this.#messages.append(...messages);
-    this.#events.append({ type: "end" });
+    this.#messages.trim(MAX_MESSAGES);
+    this.#endAnswer({ type: "end" });
     this.#askApproval(calls.map(({ toolCallId, input }) => ({ id: randomUUID(), toolCallId, input })));
   }
 
@@ -107,13 +114,13 @@ export class Chat extends DistributedActor.with("ask", "decide", "stop", "delete
       role: "tool",
       content: [{ type: "tool-result", toolCallId, toolName: "refund", output: { type: "text", value: text } }],
     });
-    this.#events.append({ type: "result", text });
+    this.#transcript.append({ type: "result", text });
     this.#askApproval(others);
     if (others.length === 0) startTask(this.context.storage, "answer");
   }
 
   #askApproval(calls: ToolCall[]): void {
     this.context.storage.set("calls", calls);
-    if (calls.length > 0) this.#events.append({ type: "approval", id: calls[0].id, input: calls[0].input });
+    if (calls.length > 0) this.#transcript.append({ type: "approval", id: calls[0].id, input: calls[0].input });
   }
 }

@@ -27,13 +27,16 @@ async function sendEvents(key: string, from: number, response: ServerResponse): 
   const { signal } = closed;
   response.on("close", () => closed.abort());
   response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" }).write("retry: 500\n\n");
+  let hasSent = false;
   try {
     for await (const [position, event] of withOptions(chats.get(key), { signal }).events(from)) {
+      hasSent = true;
       if (!response.write(`id: ${position}\ndata: ${JSON.stringify(event)}\n\n`))
         await once(response, "drain", { signal });
     }
   } catch (error) {
     if (!(error instanceof ActorError && error.code === "INVALID_ARGUMENTS")) throw error;
+    if (hasSent) return; // a compaction has overtaken the reader, which reconnects with its id
     // The chat no longer has the reader's position. The browser empties its page, and reconnects without an id.
     response.write('id:\ndata: {"type":"deleted"}\n\n');
   }
