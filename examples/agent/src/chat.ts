@@ -1,11 +1,12 @@
 import { randomUUID } from "node:crypto";
-import { DistributedActor, hasTask, startTask, stopTask, type TaskRun } from "@rollcall/cluster/actors";
+import { DistributedActor, hasTask, replaceEntry, startTask, stopTask, type TaskRun } from "@rollcall/cluster/actors";
 import type { ModelMessage } from "ai";
 import { streamAnswer } from "./model.js";
 import { type Refund, refund } from "./refund.js";
 import { type ChatEvent, Transcript } from "./transcript.js";
 
 const MAX_MESSAGES = 100;
+const OMITTED: ModelMessage = { role: "user", content: "(This question was too long, and is left out.)" };
 
 interface ToolCall {
   /** Names the approval, and is the idempotency key. The ids that a model makes need not be unique. */
@@ -90,14 +91,25 @@ export class Chat extends DistributedActor.with("ask", "decide", "stop", "delete
     const latest = await this.#messages.slice(-MAX_MESSAGES);
     signal.throwIfAborted();
     this.#transcript.append({ type: "begin" });
-    const { messages, calls } = await streamAnswer(latest, signal, (text) => {
-      this.#transcript.append({ type: "text", text });
-    });
+    const answer = await streamAnswer(latest, signal, (text) => this.#transcript.append({ type: "text", text }));
     signal.throwIfAborted();
-    // The task's deletion commits together with its result, so a crash cannot repeat a complete answer.
+    if (answer === "long question") {
+      // Otherwise this question would push all earlier turns out of the context.
+      if (latest.at(-1)?.role === "user") replaceEntry(this.#messages, this.#messages.end - 1, OMITTED);
+      return this.#endAnswer({
+        type: "failed",
+        text: "This is too long for the model. Please ask a shorter question.",
+      });
+    }
+    if (answer === "long answer")
+      return this.#endAnswer({ type: "failed", text: "The answer is too long to store. Please ask for less." });
+    const { calls, isCutOff, messages, seen } = answer;
+    // These writes commit together with the task's deletion, so a crash cannot repeat a complete answer.
+    this.#messages.trim(seen);
     this.#messages.append(...messages);
-    this.#messages.trim(MAX_MESSAGES);
-    this.#endAnswer({ type: "end" });
+    this.#endAnswer(
+      isCutOff ? { type: "stopped", text: "The answer was cut off at the model's limit." } : { type: "end" },
+    );
     this.#askApproval(calls.map(({ toolCallId, input }) => ({ id: randomUUID(), toolCallId, input })));
   }
 

@@ -41,6 +41,18 @@ describe.skipIf(chromium === undefined)("the agent", { timeout: 300_000 }, () =>
     expect(faults).toEqual([]);
   });
 
+  it("says that a question exceeds the mock model's context, and answers the next one", async () => {
+    const { ask, faults, page, shows } = await openAgent();
+    const question = "長".repeat(4_000);
+    await ask(question);
+    await shows(question, expect.stringContaining("too long"));
+    await ask("Count to 3");
+    await shows(question, expect.stringContaining("too long"), "Count to 3", countTo(3));
+    await page.reload();
+    await shows(question, expect.stringContaining("too long"), "Count to 3", countTo(3));
+    expect(faults).toEqual([]);
+  });
+
   it("takes back half an answer after a crash, repeats a refund under one key, and forgets a deleted chat", async () => {
     const { ask, click, faults, nextCompletion, nextPayment, page, restart, shows, url } = await openScriptedAgent();
     await ask("Help");
