@@ -5,6 +5,9 @@ const SMALL_SLAB_BYTES = 4_096;
 const LARGE_SLAB_BYTES = 65_536;
 const FRAMES_IN_SLAB = 8;
 
+/** A loop writes a string of up to this size faster than two calls of native code. Its length fits into one byte. */
+const LOOPED_TEXT_BYTES = 64;
+
 const NOTHING = Buffer.alloc(0);
 
 /** The frames that were taken from a {@link ByteWriter}. */
@@ -56,6 +59,7 @@ export class ByteWriter {
   }
 
   text(text: string): void {
+    if (text.length <= LOOPED_TEXT_BYTES && this.#ascii(text)) return;
     const length = Buffer.byteLength(text);
     this.reserve(8 + length);
     this.number(length);
@@ -68,6 +72,23 @@ export class ByteWriter {
     this.number(end - start);
     bytes.copy(this.bytes, this.length, start, end);
     this.length += end - start;
+  }
+
+  /** @returns false if the string has other characters, and was not written */
+  #ascii(text: string): boolean {
+    const { length } = text;
+    this.reserve(1 + length);
+    const { bytes, length: start } = this;
+    let all = 0;
+    for (let index = 0; index < length; index++) {
+      const unit = text.charCodeAt(index);
+      all |= unit;
+      bytes[start + 1 + index] = unit;
+    }
+    if (all > 127) return false;
+    bytes[start] = length;
+    this.length += 1 + length;
+    return true;
   }
 
   /** Returns the written records, and starts a new frame. */
@@ -129,7 +150,8 @@ export class ByteReader {
 
   text(): string {
     const end = this.block();
-    const text = this.bytes.toString("utf8", this.at, end);
+    // UTF-8 is the default, which Node.js does not have to look up.
+    const text = this.bytes.toString(undefined, this.at, end);
     this.at = end;
     return text;
   }

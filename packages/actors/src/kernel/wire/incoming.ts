@@ -134,10 +134,12 @@ export class Incoming {
         if (this.#names.length >= MAX_NAMES) throw new Error("there are too many names");
         this.#names.push(reader.text());
         break;
-      case RECORD.forget:
-        reader.at = reader.block();
-        this.#names = [];
+      case RECORD.forget: {
+        const end = reader.block();
+        this.#names.length = Math.min(this.#names.length, reader.bytes.readUInt16BE(reader.at));
+        reader.at = end;
         break;
+      }
       case RECORD.shapes: {
         const shapes = JSON.parse(reader.text());
         this.#values.learn(shapes);

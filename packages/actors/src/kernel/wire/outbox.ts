@@ -52,6 +52,7 @@ export class Outbox {
   /** Number of frames that were kept when a connection ended. A socket may hold one after its acknowledgement. */
   #repeated = 0;
   #isKeeping = false;
+  #forgetsNames = false;
   #onSent: (() => void)[] = [];
 
   /** @param pending the calls whose callers still wait */
@@ -79,7 +80,8 @@ export class Outbox {
 
   /** Whether the other node is known to read the record `forget`. */
   get forgetsNames(): boolean {
-    return supports(this.#minorVersion(), "forgottenNames");
+    this.#forgetsNames ||= supports(this.#minorVersion(), "forgottenNames");
+    return this.#forgetsNames;
   }
 
   get hasRoom(): boolean {

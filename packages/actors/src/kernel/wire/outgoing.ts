@@ -12,13 +12,11 @@ import type { Outbox } from "./outbox.js";
 import { HAS_ROOM, OverflowQueue } from "./overflow-queue.js";
 import { type Encoded, type OverflowListener, OverflowWriter } from "./overflow-writer.js";
 import { FRAME_HEADER_BYTES, MAX_NAMES, type Position, RECORD } from "./records.js";
+import { SentNames } from "./sent-names.js";
 import { PART_HEADER_BYTES, writePart } from "./value-parts.js";
 
 /** Those of an actor, a method, and the texts of a context. */
 const NAMES_OF_CALL = 2 + MAX_CONTEXT_TEXTS;
-/** Approximate memory use of a name without its text, and of all names that outlast a frame. In bytes. */
-const NAME_BYTES = 64;
-const KEPT_NAMES_BYTES = 256 * 1024;
 /** Larger frames are sent before the turn is over, so that the other node can start to read them. In bytes. */
 const LARGE_FRAME_BYTES = 32_768;
 /** Larger values travel in parts. In bytes. */
@@ -53,7 +51,7 @@ type Frames = Pick<Outbox, "encoded" | "forgetsNames" | "isBusy" | "isReady" | "
  *
  * Names and the keys of objects are written once, and then replaced by numbers. These are valid for one epoch: a
  * sequence of frames that all arrive, in order. If frames may have been lost, the next one begins a new epoch, so that
- * the receiver never applies outdated numbers. Both nodes also forget all names when those take too much memory.
+ * the receiver never applies outdated numbers.
  */
 export class Outgoing {
   epoch: number;
@@ -71,8 +69,7 @@ export class Outgoing {
   /** Larger values travel in parts. */
   readonly #wholeBytes: number;
   readonly #writer = new ByteWriter();
-  readonly #names = new Map<string, number>();
-  #namesBytes = 0;
+  readonly #names = new SentNames();
   #values: ValueWriter;
   /** Knows the shapes of {@link #values}. */
   #quick = new QuickWriter();
@@ -253,9 +250,10 @@ export class Outgoing {
       writer.length = writer.bytes.writeUInt32BE(read.sequence, writer.length);
     }
     if (writer.length === 0) return;
-    if (this.#namesBytes > KEPT_NAMES_BYTES && this.#outbox.forgetsNames) {
-      this.#begin(RECORD.forget, 0);
-      this.#forgetNames();
+    const keptNames = this.#outbox.forgetsNames ? this.#names.trim() : undefined;
+    if (keptNames !== undefined) {
+      this.#begin(RECORD.forget, 2);
+      writer.length = writer.bytes.writeUInt16BE(keptNames, writer.length);
     }
     writer.bytes.writeUInt32BE(this.epoch, 1);
     writer.bytes.writeUInt32BE(this.sequence, 5);
@@ -291,7 +289,7 @@ export class Outgoing {
     this.epoch = (this.epoch + 1) >>> 0;
     this.sequence = 0;
     this.#hasSent = false;
-    this.#forgetNames();
+    this.#names.clear();
     this.#timeoutMs = undefined;
     if (this.overflow.size === 0) {
       this.#values = new ValueWriter(this.#context.wire, this.#maxRecordBytes);
@@ -305,13 +303,8 @@ export class Outgoing {
     }
   }
 
-  #forgetNames(): void {
-    this.#names.clear();
-    this.#namesBytes = 0;
-  }
-
   #namesRunOut(): boolean {
-    return this.#names.size > MAX_NAMES - NAMES_OF_CALL;
+    return this.#names.count > MAX_NAMES - NAMES_OF_CALL;
   }
 
   /** Flushes a large frame. Call it before the first part of a record, because a new epoch changes the numbers. */
@@ -442,15 +435,13 @@ export class Outgoing {
   }
 
   #name(name: string): number {
-    const known = this.#names.get(name);
+    const known = this.#names.numberOf(name);
     if (known !== undefined) return known;
-    const number = this.#names.size;
-    this.#names.set(name, number);
+    const writer = this.#writer;
     this.#begin(RECORD.name);
-    const before = this.#writer.length;
-    this.#writer.text(name);
-    this.#namesBytes += NAME_BYTES + this.#writer.length - before;
-    return number;
+    const before = writer.length;
+    writer.text(name);
+    return this.#names.add(name, writer.length - before, this.#outbox.forgetsNames);
   }
 
   #pack(value: unknown): Encoded {

@@ -32,7 +32,7 @@ export const RECORD = Object.freeze({
   part: 38,
   /** The timeout of all further calls, in four bytes of milliseconds. Each epoch repeats it. Older nodes skip it. */
   timeout: 39,
-  /** All names are forgotten, and the next name has the number 0. Older nodes never get it. */
+  /** The receiver keeps only so many of the first names, in two bytes, and numbers on from there. Older nodes never get it. */
   forget: 40,
 });
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { collectGarbage } from "../../../../core/test/support/collect-garbage.js";
 import { type WireContext, WireTypes } from "../../../src/kernel/definition/wire-types.js";
 import { Incoming, type RecordHandler } from "../../../src/kernel/wire/incoming.js";
+import { SentNames } from "../../../src/kernel/wire/sent-names.js";
 import { outgoingOf } from "../../support/frames.js";
 
 const wire = { types: new WireTypes([]) } as WireContext;
@@ -56,6 +57,21 @@ describe("the names that two nodes have numbered", () => {
     const { call, outgoing } = link();
     for (let at = 0; at < 60_000; at++) call(`order-${at}`);
     expect(outgoing.epoch).toBe(0);
+  });
+
+  it("come to include a name that is in use, although other names came first", () => {
+    const { call, state } = link();
+    for (let at = 0; at < 10_000; at++) call(`order-${at}`);
+    for (let at = 0; at < 60_000; at++) call("hot");
+    const { bytes } = state;
+    call("hot");
+    expect(state.bytes - bytes).toBe(17);
+  });
+
+  it("are forgotten if too many were numbered before the version of the other node was known", () => {
+    const names = new SentNames();
+    for (let at = 0; at < 10_000; at++) names.add(`order-${at}`, 10, false);
+    expect([names.trim(), names.numberOf("order-0"), names.trim()]).toEqual([0, undefined, undefined]);
   });
 
   it("are all kept for an older node, until a new epoch begins at its limit of 50,000", () => {

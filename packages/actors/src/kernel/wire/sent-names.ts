@@ -1,0 +1,51 @@
+/** Approximate memory use of a name without its text, and of all names that outlast their frame. In bytes. */
+const NAME_BYTES = 64;
+const KEPT_BYTES = 256 * 1024;
+/** After new names of this size, both nodes forget all names, so that they keep those that are in use by then. */
+const RENEWED_BYTES = 16 * KEPT_BYTES;
+
+/**
+ * The names that another node knows by number. Both nodes keep the first names, and forget further ones at the end of
+ * their frame. Keeping the latest names instead would cost more time, because each would outlast garbage collections.
+ */
+export class SentNames {
+  /** The number of the next name. */
+  count = 0;
+  readonly #kept = new Map<string, number>();
+  #keptBytes = 0;
+  /** Of all names since the table was empty. */
+  #bytes = 0;
+
+  /** Undefined if the name has to be sent. */
+  numberOf(name: string): number | undefined {
+    return this.#kept.get(name);
+  }
+
+  /**
+   * @param canForget whether the other node is known to read the record `forget`
+   * @returns the number of the name
+   */
+  add(name: string, bytes: number, canForget: boolean): number {
+    this.#bytes += NAME_BYTES + bytes;
+    if (this.count === this.#kept.size && (this.#bytes <= KEPT_BYTES || !canForget)) {
+      this.#kept.set(name, this.count);
+      this.#keptBytes += NAME_BYTES + bytes;
+    }
+    return this.count++;
+  }
+
+  /** Ends a frame for a node that can forget. @returns how many names it has to keep; undefined if it keeps all */
+  trim(): number | undefined {
+    // Too many names are kept if they were added before the first connection.
+    if (this.#keptBytes > KEPT_BYTES || this.#bytes > RENEWED_BYTES) this.clear();
+    else if (this.count === this.#kept.size) return undefined;
+    this.count = this.#kept.size;
+    return this.count;
+  }
+
+  clear(): void {
+    this.#kept.clear();
+    this.count = 0;
+    this.#keptBytes = this.#bytes = 0;
+  }
+}
