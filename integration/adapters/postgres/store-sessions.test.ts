@@ -42,6 +42,20 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await claimed).toMatchObject([{ state: "new", alarms: [{ name: "n", at: 7 }] }]);
   });
 
+  it("let a claim of a few records see the first alarm of a commit for which it has waited", async () => {
+    const [old, next] = [storeWith({ url }), storeWith({ url })];
+    const ids = [cart("f1"), cart("f2")];
+    const writes = await writesTo(old, ids, { state: "new", alarms: [{ name: "n", at: 7 }] });
+    const release = await lock("f2");
+    const committed = old.commit(writes);
+    await expect.poll(waiting).toBe(1);
+    const claimed = next.claim([cart("f1"), cart("f0")]);
+    await expect.poll(waiting).toBe(2);
+    await release();
+    expect(await committed).toEqual(["ok", "ok"]);
+    expect(await claimed).toMatchObject([{ state: "new", alarms: [{ name: "n", at: 7 }] }, { state: null }]);
+  });
+
   it("cause no deadlock between batches with opposite orders", async () => {
     const ids = Array.from({ length: 300 }, (_, at) => cart(`b${at}`));
     const nodes = [ids, ids.toReversed(), ids, ids.toReversed()].map(async (order, node) => {
@@ -53,21 +67,26 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await outcome(Promise.all(nodes))).toBe("fine");
   });
 
-  it("hold no row lock while a paused node does not read a large response", async () => {
-    const pool = poolWith({ connectionString: url, max: 1 });
-    const [paused, other] = [storeWith({ pool }), storeWith({ url })];
-    await paused.commit(await writesTo(paused, [cart("c1")], { state: "x".repeat(24_000_000) }));
-    await paused.claim([cart("c2")]);
-    const client = await pool.connect();
-    const socket = (client as unknown as pg.Client).connection.stream as Socket;
-    client.release();
-    socket.pause();
-    const claimed = paused.claim([cart("c1"), cart("c2")]);
-    await expect.poll(() => sessions("wait_event = 'ClientWrite'")).toBe(1);
-    expect(await outcome(other.claim([cart("c2")]))).toBe("fine");
-    socket.resume();
-    expect((await claimed)[0]?.state?.length).toBe(24_000_000);
-  });
+  // Without a limit, the store first tries the statement for small records, whose response has to stay small.
+  it.each([{ maxBytes: 2 ** 30 }, {}])(
+    "hold no row lock while a paused node does not read, with %j",
+    async (request) => {
+      const pool = poolWith({ connectionString: url, max: 1 });
+      const [paused, other] = [storeWith({ pool }), storeWith({ url })];
+      await paused.commit(await writesTo(paused, [cart("c1")], { state: "x".repeat(24_000_000) }));
+      await paused.claim([cart("c2")]);
+      const client = await pool.connect();
+      const socket = (client as unknown as pg.Client).connection.stream as Socket;
+      client.release();
+      socket.pause();
+      const claimed = paused.claim([cart("c1"), cart("c2")], request);
+      if ("maxBytes" in request) await expect.poll(() => sessions("wait_event = 'ClientWrite'")).toBe(1);
+      else await expect.poll(() => socket.readableLength).toBeGreaterThan(0);
+      expect(await outcome(other.claim([cart("c2")]))).toBe("fine");
+      socket.resume();
+      expect((await claimed)[0]?.state?.length).toBe(24_000_000);
+    },
+  );
 
   it.each([1, 5, 20])("hold no row lock if the last %i bytes of a request do not arrive", async (missing) => {
     const pool = poolWith({ connectionString: url, max: 1 });

@@ -7,9 +7,12 @@ import {
   type StoredRecord,
 } from "@rollcall/core/store";
 import type { Row } from "../connections/sessions.js";
-import { claimQuery, loneClaimQuery } from "./load-queries.js";
+import { claimQuery, loneClaimQuery, plainClaimQuery } from "./load-queries.js";
 import type { Query } from "./queries.js";
 import type { StoreTables } from "./tables.js";
+
+/** A plain claim compares each record with all others, and has to fit into the buffers of its connection. */
+const FEW = 16;
 
 /** Claims records with the cheapest query that fits. Null stands for a record that the database has refused to create. */
 export async function claim(
@@ -30,6 +33,12 @@ export async function claim(
     const [row] = (await run(loneClaimQuery(tables, second, guard, first))) as [Row];
     const record = claimedOf(row, second);
     if (record !== null) return [peekedRecord(row.peeked as string | null), record];
+  }
+  // A node sets no size limit for its own records, which are small.
+  if (ids.length > 1 && ids.length <= FEW && request.maxBytes === undefined && request.guardOf === undefined) {
+    const rows = await run(plainClaimQuery(tables, ids, request));
+    const records = rows.map((row, at) => claimedOf(row, ids[at] as RecordId));
+    if (!records.includes(null)) return records;
   }
   let rows = await run(claimQuery(tables, ids, request));
   if (rows.some(({ skipped }) => skipped !== null))

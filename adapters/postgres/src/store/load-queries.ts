@@ -61,6 +61,31 @@ const loneClaim = keptText(({ alarms, states }) => {
     FROM (SELECT) AS one LEFT JOIN claimed ON true`;
 });
 
+/**
+ * A claim of small records without guards and alarms, such as locks, as one statement. Rows: as {@link claimQuery}.
+ * `version` is null if the records are large or have alarms, or if the record has changed after the statement's snapshot.
+ */
+export function plainClaimQuery(tables: StoreTables, ids: readonly RecordId[], request: ClaimRequest): Query {
+  const text = plainClaim(tables);
+  return { settings: DURABLE, text, values: [givenOf(ids, request)], locksRows: true, prepared: [text], ids };
+}
+
+const plainClaim = keptText(
+  ({ alarms, states }) => `WITH found AS (SELECT given.*, version, state
+      FROM ${recordset(1, "place integer, is_peeked boolean")}
+      LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${OF_RECORD} LIMIT 1) AS stored ON true),
+    is_plain AS (SELECT coalesce(sum(octet_length(state)), 0) <= ${SMALL_BYTES}
+      AND count((SELECT true FROM ${alarms} ${OF_RECORD} LIMIT 1)) = 0 FROM found AS given),
+    claimed AS (INSERT INTO ${states} AS stored (collection, key, version)
+      SELECT collection, key, ${MICROSECONDS} FROM found WHERE is_peeked IS NULL AND (TABLE is_plain)
+      ON CONFLICT (collection, key) DO UPDATE SET version = greatest(stored.version + 1, excluded.version)
+        WHERE stored.version = (SELECT version FROM found WHERE collection = stored.collection AND key = stored.key)
+      RETURNING collection, key, version, state)
+    SELECT claimed.version::text, NULL::text AS missing, ${awaitStandbys(states)}::text AS waits,
+      CASE WHEN is_peeked AND (TABLE is_plain) THEN found.state ELSE claimed.state END AS state
+    FROM found LEFT JOIN claimed USING (collection, key) ORDER BY place`,
+);
+
 /** For a record that stays missing: its version and that of its guard, with a comma. */
 function missing(states: string, guardCollection: string, guardKey: string): string {
   const guard = `SELECT version FROM ${states} WHERE collection = ${guardCollection} AND key = ${guardKey}`;
@@ -86,19 +111,22 @@ export function readQuery(
 
 /** Rows, for a prefix of `ids`: `version` or null for a missing record, `state`, and `alarms` as JSON or null. */
 function loadQuery(ids: readonly RecordId[], request: ClaimRequest, first: string, select: string): Query {
-  const { guardOf, maxBytes } = request;
-  const rows = ids.map((id, place) => {
-    const [{ collection, key }, guard] = [id, guardOf?.(id)];
-    if (isPeeked(id, request)) return { collection, key, place, is_peeked: true };
-    return { collection, key, place, guard_collection: guard?.collection, guard_key: guard?.key };
-  });
-  rows.sort(byId);
   // The cursor keeps the result on the server until the locks are released. After an error, the chain makes a pooler
   // close the connection.
   const text = `${first}; DECLARE rollcall_loaded NO SCROLL CURSOR WITH HOLD FOR ${select};
     COMMIT AND CHAIN; FETCH ALL rollcall_loaded; CLOSE rollcall_loaded`;
-  const values = [JSON.stringify(rows), integer(Math.ceil(maxBytes ?? Number.POSITIVE_INFINITY))];
+  const values = [givenOf(ids, request), integer(Math.ceil(request.maxBytes ?? Number.POSITIVE_INFINITY))];
   return { settings: DURABLE, text, values, trailing: 1, ids };
+}
+
+/** The ids as JSON, in the order in which their rows are locked. */
+function givenOf(ids: readonly RecordId[], request: ClaimRequest): string {
+  const rows = ids.map((id, place) => {
+    const [{ collection, key }, guard] = [id, request.guardOf?.(id)];
+    if (isPeeked(id, request)) return { collection, key, place, is_peeked: true };
+    return { collection, key, place, guard_collection: guard?.collection, guard_key: guard?.key };
+  });
+  return JSON.stringify(rows.sort(byId));
 }
 
 /** Selects `version`, `alarms` and further columns of the records of a {@link loadQuery}, up to its `maxBytes`. */
