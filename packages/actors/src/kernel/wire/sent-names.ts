@@ -3,6 +3,8 @@ const NAME_BYTES = 64;
 const KEPT_BYTES = 256 * 1024;
 /** After new names of this size, both nodes forget all names, so that they keep those that are in use by then. */
 const RENEWED_BYTES = 16 * KEPT_BYTES;
+/** A frame with so many further names cannot be sent for now. Repeating its names would use up their numbers. */
+const MAX_UNKEPT = 4_096;
 
 /**
  * The names that another node knows by number. Both nodes keep the first names, and forget further ones at the end of
@@ -12,7 +14,8 @@ export class SentNames {
   /** The number of the next name. */
   count = 0;
   readonly #kept = new Map<string, number>();
-  #keptBytes = 0;
+  /** Whether names beyond {@link KEPT_BYTES} are kept. */
+  #isOversized = false;
   /** Of all names since the table was empty. */
   #bytes = 0;
 
@@ -27,17 +30,17 @@ export class SentNames {
    */
   add(name: string, bytes: number, canForget: boolean): number {
     this.#bytes += NAME_BYTES + bytes;
-    if (this.count === this.#kept.size && (this.#bytes <= KEPT_BYTES || !canForget)) {
+    if (this.#bytes <= KEPT_BYTES) this.#kept.set(name, this.count);
+    else if (!canForget || this.count - this.#kept.size >= MAX_UNKEPT) {
       this.#kept.set(name, this.count);
-      this.#keptBytes += NAME_BYTES + bytes;
+      this.#isOversized = true;
     }
     return this.count++;
   }
 
   /** Ends a frame for a node that can forget. @returns how many names it has to keep; undefined if it keeps all */
   trim(): number | undefined {
-    // Too many names are kept if they were added before the first connection.
-    if (this.#keptBytes > KEPT_BYTES || this.#bytes > RENEWED_BYTES) this.clear();
+    if (this.#isOversized || this.#bytes > RENEWED_BYTES) this.clear();
     else if (this.count === this.#kept.size) return undefined;
     this.count = this.#kept.size;
     return this.count;
@@ -46,6 +49,7 @@ export class SentNames {
   clear(): void {
     this.#kept.clear();
     this.count = 0;
-    this.#keptBytes = this.#bytes = 0;
+    this.#bytes = 0;
+    this.#isOversized = false;
   }
 }

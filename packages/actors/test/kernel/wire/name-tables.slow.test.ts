@@ -15,7 +15,7 @@ function heapBytes(): number {
 
 /** Has both tables that a node keeps for one peer: that of a sender, and that of a receiver. */
 function link(forgetsNames = true) {
-  const state = { calls: 0, lastActor: "", bytes: 0 };
+  const state = { calls: 0, lastActor: "", bytes: 0, isReady: true };
   const onCall = (_number: number, actor: string) => {
     state.calls++;
     state.lastActor = actor;
@@ -28,7 +28,7 @@ function link(forgetsNames = true) {
     return true;
   };
   const context = { wire, settings, frameKind: 3, maxFrameBytes: 1_000_000, maxWaitingBytes: 1_000_000 };
-  const outgoing = outgoingOf(context, { isReady: () => true, push, forgetsNames });
+  const outgoing = outgoingOf(context, { isReady: () => state.isReady, push, forgetsNames });
   const call = (actor: string) => {
     outgoing.call(state.calls + 1, actor, "look", []);
     outgoing.flush();
@@ -66,6 +66,18 @@ describe("the names that two nodes have numbered", () => {
     const { bytes } = state;
     call("hot");
     expect(state.bytes - bytes).toBe(17);
+  });
+
+  it("are not used up by repeated names while no frame can be sent", () => {
+    const { call, outgoing, state } = link();
+    for (let at = 0; at < 5_000; at++) call(`order-${at}`);
+    state.isReady = false;
+    for (let at = 0; at < 30_000; at++) outgoing.call(5_001 + at, `late-${at % 100}`, "pay", [], { tenant: "a" });
+    state.isReady = true;
+    outgoing.flush();
+    expect(state).toMatchObject({ calls: 35_000, lastActor: "late-99" });
+    call("late-1");
+    call("order-1");
   });
 
   it("are forgotten if too many were numbered before the version of the other node was known", () => {
