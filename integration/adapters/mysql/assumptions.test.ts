@@ -119,16 +119,6 @@ for (const program of [mariadb, mysql]) {
       }
     });
 
-    // "INSERT ... ON DUPLICATE KEY UPDATE Statement": the affected rows count 1 for a new row, and 2 for a changed row.
-    it.each(["a", "ab", "abc", "ba", "b"])(
-      "a claim of %s gives new and stored rows a version by the clock",
-      async (keys) => {
-        const { store } = open();
-        const { version } = await prepare(store, "a");
-        for (const record of await store.claim([...keys].map(idOf))) expect(record.version).toBeGreaterThan(version);
-      },
-    );
-
     // "Statements That Cause an Implicit Commit": SET autocommit = 1, if the value is not already 1.
     it("a transaction is not confirmed if the server refuses its commit", async () => {
       const { store, tap } = await tapped();

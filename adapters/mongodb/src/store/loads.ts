@@ -107,21 +107,12 @@ async function claimAll(
       .value;
   if (ids.length <= FEW) return await Promise.all(ids.map(claimOne));
 
-  const updates = ids.filter((id) => !missing?.ids.has(id));
+  const updates = ids
+    .filter((id) => !missing?.ids.has(id))
+    .map((id) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true }));
   const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark, guardOf)] : [];
   const most = updatesPerCommand(updates.length);
-  const upsertOf = (id: RecordId) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true });
-  // The server plans each statement by itself. So records that are known to exist share one, if their updates are equal.
-  const sharedOf = (part: readonly RecordId[]) =>
-    [...Map.groupBy(part, (id) => !guardOf?.(id)).values()].map((alike) => ({
-      q: { _id: { $in: alike.map(idOf) } },
-      u: updateOf(alike[0] as RecordId),
-      multi: true,
-    }));
-  while (updates.length > 0) {
-    const part = updates.splice(0, most);
-    commands.push(requests.update(...(missing ? sharedOf(part) : part.map(upsertOf))));
-  }
+  while (updates.length > 0) commands.push(requests.update(...updates.splice(0, most)));
   await Promise.all(commands);
   const documents = await load(requests, ids, maxBytes);
   const overtaken = documents.flatMap((document, at) => (document?.claim === mark ? [] : at));

@@ -40,13 +40,13 @@ export class Records {
       // A claim needs the primary. The load below checks that only if the store accepts no replica.
       if (this.#acceptsReplica) await session.requirePrimary();
       // Versions follow the clock, so that they also grow after a row was removed. A statement reads the clock when it
-      // starts, and a row can be removed while it waits. So a new row gets its version from a second statement.
-      for (const { sql, values } of batches(rows, "(?, ?, 0)", ",")) {
-        const raise = `INSERT INTO ${this.#states} (collection, \`key\`, version) VALUES ${sql}
-          ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, ${MICROSECONDS})`;
-        // The server counts 2 for each changed row, and 1 for each new row. Each row has two values.
-        const hasNewRow = (await session.change(raise, values)) !== values.length;
-        if (hasNewRow) await session.change(raise, values);
+      // starts, and a row can be removed while it waits. So the first one only locks.
+      const version = `IF(?, GREATEST(version + 1, ${MICROSECONDS}), version)`;
+      for (const raises of [0, 1]) {
+        for (const { sql, values } of batches(rows, "(?, ?, 0)", ",")) {
+          const insert = `INSERT INTO ${this.#states} (collection, \`key\`, version) VALUES ${sql}`;
+          await session.change(`${insert} ON DUPLICATE KEY UPDATE version = ${version}`, [...values, raises]);
+        }
       }
       return (await this.#load(session, entries, maxBytes)) as StoredRecord[];
     });
