@@ -87,7 +87,8 @@ describe("outgoing records", () => {
   it("frames are read across the last number of their epoch", () => {
     const { deliver, heard, incoming, outgoing } = line();
     incoming.epoch = 0;
-    incoming.expected = outgoing.sequence = 2 ** 32 - 2;
+    incoming.expected = 2 ** 32 - 2;
+    Object.assign(outgoing, { sequence: incoming.expected });
     for (const value of [1, 2, 3, 4]) {
       outgoing.message("topic", value);
       outgoing.flush();
