@@ -42,12 +42,13 @@ export interface ActorCall {
   readonly error?: unknown;
 }
 
-type CallChannel = TracingChannel<unknown, ActorCall>;
+/** Both parameters are the same, because versions of `@types/node` differ in their order. */
+type CallChannel = TracingChannel<ActorCall, ActorCall>;
 
 /** `call`: calls that nodes of this process make. `handle`: calls that their actors handle. */
 export const CHANNELS = Object.freeze({
-  call: tracingChannel<unknown, ActorCall>("rollcall.call"),
-  handle: tracingChannel<unknown, ActorCall>("rollcall.handle"),
+  call: tracingChannel<ActorCall, ActorCall>("rollcall.call"),
+  handle: tracingChannel<ActorCall, ActorCall>("rollcall.handle"),
 });
 
 /**
