@@ -1,7 +1,6 @@
 import { defineConfig } from "vitepress";
 import { adapterNames } from "../../scripts/lib/workspace.ts";
 import { breakLongNames, linkAdapters, linkDocstrings, markTextTables, showBraces, showIndentedCode } from "./markdown";
-import { writeRedirects } from "./redirects";
 import { sidebar } from "./sidebar";
 
 const adapters = adapterNames().map((name) => ({ text: `@rollcall/${name}`, link: `/adapters/${name}` }));
@@ -35,7 +34,6 @@ export default defineConfig({
     }
     if (relativePath.startsWith("api/")) frontmatter.pageClass = "reference";
   },
-  buildEnd: ({ outDir }) => writeRedirects(outDir, base),
   themeConfig: {
     search: { provider: "local" },
     outline: [2, 3],
