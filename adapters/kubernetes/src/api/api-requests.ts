@@ -8,7 +8,10 @@ import { RetryAfter } from "./retry-after.js";
 
 /** Size limit of an answer, in bytes. One object has at most two million. */
 const MOST_BYTES = 2 ** 27;
-/** The part of `timeoutMs` for which a failure waits for its cause. The server gives its check of etcd 2 s. */
+/**
+ * After a failed request, the adapter asks `/readyz` whether the server has lost etcd, so that the error can name that
+ * cause. It waits for this share of `timeoutMs`. The server's own check of etcd can take 2 s.
+ */
 const READINESS_SHARE = 0.3;
 
 export interface ApiRequestsOptions {

@@ -132,8 +132,9 @@ export function storeOn(
         asked,
         writes,
         fenced((session) => records.commit(session, writes)),
-        // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-        // But it could still create a record that has been removed by then.
+        // Trust a commit that was repeated after a lost connection only if it has applied a write. A commit is one
+        // transaction, so the first attempt has then applied nothing. Never trust it if it creates a record: the first
+        // attempt could arrive after that record was removed, and create it again.
         (results) => results.includes("ok") && !writes.some(isCreation),
       ).catch(blameLocked(writes, asked)),
     async due({ after, collection, limit, shards, until }, asked) {

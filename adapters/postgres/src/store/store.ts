@@ -175,8 +175,9 @@ export function storeOn(
       return (await transact(request, readQuery(tables, ids, request.maxBytes, needsPrimary))).rows.map(recordOf);
     },
     async commit(writes, request) {
-      // A commit is one transaction. So if a repeated one applies a write, the interrupted one has applied none.
-      // But it could still create a record that has been removed by then.
+      // Trust a commit that was repeated after a lost connection only if it has applied a write. A commit is one
+      // transaction, so the first attempt has then applied nothing. Never trust it if it creates a record: the first
+      // attempt could arrive after that record was removed, and create it again.
       const provesNoEffect = (again: Result) => placesIn(again).length > 0 && !writes.some(isCreation);
       const applied = await change(writes, request, commitQuery(tables, writes), provesNoEffect);
       const results = writes.map((): WriteResult => "fenced");
@@ -192,7 +193,8 @@ export function storeOn(
     async peek(ids, request) {
       const states = ids.map((): string | null => null);
       const query = peekQuery(tables, ids);
-      // Prepare a peek at actors, with which a new host warms up. A connection's first plan costs an extra round trip.
+      // Keep the plan only for a peek at the records of actors. The first kept plan of a connection costs an extra round
+      // trip, and a new host sends such a peek so that its first call does not pay for that.
       const { rows } = await transact(request, ids.every(isOfNodes) ? query : { ...query, prepared: [query.text] });
       for (const { place, state } of rows) states[Number(place)] = state as string | null;
       return states;

@@ -28,8 +28,9 @@ export const nextTick: (callback: () => void) => void = original(process, "nextT
 /** Use this instead of the global function, which Jest's fake timers stop. */
 export const queueMicrotask: (callback: () => void) => void = original(globalThis, "queueMicrotask");
 
+/** `process.hrtime` at the last look. Another function means that a test has installed or removed fake timers. */
 let installed = realTimers.hrtime;
-/** The time that the current fake timers have skipped, and that all earlier ones have. */
+/** `nowMs`: how far a test has advanced the installed fake timers. `earlierMs`: the sum for all earlier fake timers. */
 const skipped = { nowMs: 0, earlierMs: 0 };
 
 /** The time by which tests have advanced their fake timers. It does not shrink when they restore the real timers. */

@@ -34,7 +34,10 @@ export interface ShardType<Activation> extends OwnershipLimits {
    * Called with the shards that stay on this node although `choose` names another one. Their calls have to come here.
    */
   readonly onKept?: (shards: ReadonlySet<number>) => void;
-  /** Whether all callers follow `onKept`. If not, no shard stays for the sake of streams. */
+  /**
+   * Whether a shard may stay on this node although `choose` names another one, such as for an open stream. False while a
+   * member runs an older release, which would send its calls to the chosen node.
+   */
   readonly mayKeep?: () => boolean;
   /** Whether this node claims the shards that no call waits for. Default: true. */
   readonly mayClaim?: () => boolean;

@@ -61,7 +61,7 @@ export function senderOf(receiver: AnyActorRef, access: SectionAccess, rules: Se
     if (why !== undefined) throw rules.tooLarge(actor, `cannot send ${method} to ${titleOf(to)}: ${why}`);
     const at = Math.floor(wallTime(rules.clock));
     const stored = { method, args: args.stored, at, ...(context && { context }), ...(key && { key }) };
-    // A backlog feeds the channels of other receivers, too.
+    // A send to a backlog touches the sends to all receivers, because one backlog can contain sends to several of them.
     access.touch(["sends", address === undefined ? to : undefined]);
     access.write((sections) => {
       const { lists, sends } = sections;
