@@ -99,7 +99,11 @@ export class Succession {
       return `the cluster of ${names} runs, but this node cannot join it. Check the network between them`;
     const leftMs = Math.min(this.#dueAt - now, RESPONSE_MS + waitMs(promise));
     const seconds = Math.max(1, Math.ceil(leftMs / 1_000));
-    return `the previous cluster, at ${names}, does not respond. It may be cut off, so this node waits for up to ${seconds} s before it takes its place`;
+    const why =
+      this.#context.own.places.length > 0
+        ? "It may be cut off"
+        : "This node cannot identify its machine, and so cannot tell whether that cluster has ended. Let the process read /proc. The cluster may still run";
+    return `the previous cluster, at ${names}, does not respond. ${why}, so this node waits for up to ${seconds} s before it takes its place`;
   }
 
   /**
