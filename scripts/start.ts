@@ -17,11 +17,13 @@ import { REPOSITORY } from "./lib/workspace.ts";
 
 /** Signals that end the process. */
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** On Windows, the command `tsc` is a batch file, which only a shell can start. */
+const TSC = "node_modules/typescript/bin/tsc";
 
 // Tests build beforehand: a build during the tests would change the files that they use.
 if (process.env.ROLLCALL_BUILT === undefined) {
   // Checking types takes three times as long. The README continues with these packages and their references.
-  await run("tsc", "-b", "--noCheck", "packages/cli", "packages/create-discovery", "packages/entities");
+  await run(process.execPath, TSC, "-b", "--noCheck", "packages/cli", "packages/create-discovery", "packages/entities");
   await run(process.execPath, "scripts/bundle.ts");
   linkCommands();
 }
