@@ -22,7 +22,8 @@ describe("npm install of this repository's Git URL", () => {
     write("package.json", JSON.stringify({ private: true, type: "module", dependencies }));
     const started = performance.now();
     const url = `git+${pathToFileURL(REPOSITORY)}`;
-    await run(folder, "npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error", url]);
+    const quiet = ["--prefer-offline", "--no-audit", "--no-fund", "--loglevel=error"];
+    await run(folder, "npm", ["install", "--allow-git=all", ...quiet, url]);
     console.log(`npm install ${url} took ${((performance.now() - started) / 1000).toFixed(0)} s`);
   }, INSTALLATION_MS);
 
