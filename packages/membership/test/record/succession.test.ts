@@ -9,7 +9,8 @@ const previous = { id: "old", host: "10.0.0.1", port: 7337, places: ["here"], pr
 function reasonOf(places: string[]): string | undefined {
   const record = { arbiter: "record", revision: 1, members: [previous] } as unknown as ClusterRecord;
   const own = { ...previous, id: "new", port: 7338, places };
-  const context = { own, side: new Set(), view: {}, emit() {}, accusations: {}, health: {} };
+  const accusations = { readableAt: () => Infinity };
+  const context = { own, side: new Set(), view: {}, emit() {}, accusations, health: {} };
   const succession = new Succession(context as unknown as SuccessionContext);
   succession.next(record, undefined, 0);
   return succession.describe(record, 1_000);
