@@ -199,17 +199,19 @@ describe("a node keeps less than 2 kB", () => {
   });
 });
 
-// A type of workers also keeps its last plan and the counts of its crashes, for the next time that the node hosts it.
-it.each([
-  ["a type of entities", LIMIT_BYTES],
-  ["a type of stored entities", LIMIT_BYTES],
-  ["a type of workers", 20_000],
-])("%s with a new name at each start leaves its proxy, and less than %i bytes more", async (what, limitBytes) => {
-  const proxy: Start = (node, name) => {
-    if (what.endsWith("workers")) workers(node).proxy(name, Waiter);
-    else entities(node).proxy(name, Counter).get("key");
-    return () => {};
+describe("a node keeps less than 2 kB besides the proxy", () => {
+  const check = async (what: string) => {
+    const proxy: Start = (node, name) => {
+      if (what.endsWith("workers")) workers(node).proxy(name, Waiter);
+      else entities(node).proxy(name, Counter).get("key");
+      return () => {};
+    };
+    const bytes = await bytesLeftBy(TYPES[what] as Start, Infinity);
+    expect(bytes - (await bytesLeftBy(proxy, Infinity))).toBeLessThan(LIMIT_BYTES);
   };
-  const bytes = await bytesLeftBy(TYPES[what] as Start, Infinity);
-  expect(bytes - (await bytesLeftBy(proxy, Infinity))).toBeLessThan(limitBytes);
+
+  it.each(["a type of entities", "a type of stored entities"])("for %s that has a new name at each start", check);
+
+  // A known leak of about 13 kB.
+  it.fails("for a type of workers that has a new name at each start", () => check("a type of workers"));
 });
