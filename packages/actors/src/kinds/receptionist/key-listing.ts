@@ -15,8 +15,6 @@ export class KeyListing {
   readonly #toRef: (origin: string, registration: Registration) => ActorRef;
   readonly #actors = new Map<string, RegisteredActor>();
   readonly #readers = new Set<ConflatingChannel<readonly ActorRef[]>>();
-  /** Called after every change. */
-  readonly observers = new Set<() => void>();
   #listing: readonly ActorRef[] | undefined;
   #names: ReadonlyMap<string, string> | undefined;
 
@@ -25,7 +23,7 @@ export class KeyListing {
   }
 
   get isUnused(): boolean {
-    return this.#actors.size === 0 && this.#readers.size === 0 && this.observers.size === 0;
+    return this.#actors.size === 0 && this.#readers.size === 0;
   }
 
   add(origin: string, registration: Registration): void {
@@ -72,7 +70,6 @@ export class KeyListing {
   /** Must be called after a change is complete. */
   notify(): void {
     for (const reader of this.#readers) reader.push(this.listing);
-    for (const observer of this.observers) observer();
   }
 
   end(): void {

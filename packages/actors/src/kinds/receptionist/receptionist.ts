@@ -30,6 +30,8 @@ export class NodeReceptionist implements Receptionist {
   readonly #runtime: ActorServices;
   readonly #replication: Replication;
   readonly #lists = new Map<string, KeyListing>();
+  /** By key. They are not part of a listing, because a type of workers observes many keys that are mostly empty. */
+  readonly #observers = new Map<string, Set<() => void>>();
   /** Registrations of this node by actor and key, with the function that ends each one. */
   readonly #own = new Map<string, () => void>();
   /** Checked after each received message. */
@@ -132,10 +134,10 @@ export class NodeReceptionist implements Receptionist {
 
   /** Calls `listener` after each change under a key. @returns a function that removes the listener */
   observe(key: string, listener: () => void): () => void {
-    const list = this.#list(key);
-    list.observers.add(listener);
+    const observers = this.#observers.get(key) ?? new Set();
+    this.#observers.set(key, observers.add(listener));
     return () => {
-      if (list.observers.delete(listener)) this.#drop(key, list);
+      if (observers.delete(listener) && observers.size === 0) this.#observers.delete(key);
     };
   }
 
@@ -230,7 +232,10 @@ export class NodeReceptionist implements Receptionist {
     for (const key of new Set([...removed, ...added].map((registration) => registration.key))) {
       const list = this.#list(key);
       // Observers may call a singleton's allocation, which is code of the program.
-      detached(() => list.notify());
+      detached(() => {
+        list.notify();
+        for (const observer of this.#observers.get(key) ?? []) observer();
+      });
       this.#drop(key, list);
     }
   }
