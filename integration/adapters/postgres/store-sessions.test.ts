@@ -10,6 +10,8 @@ import { exportOf } from "../store-export.ts";
 import { postgres } from "./programs.ts";
 import { cart, clientOf, outcome, poolWith, serverWithAdmin, storeWith, writesTo } from "./support.ts";
 
+type Ids = ReturnType<typeof cart>[];
+
 describe.skipIf(!postgres)("the connections and locks of postgresStore", async () => {
   if (!postgres) return;
   const program = postgres;
@@ -42,18 +44,44 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await claimed).toMatchObject([{ state: "new", alarms: [{ name: "n", at: 7 }] }]);
   });
 
-  it("let a claim of a few records see the first alarm of a commit for which it has waited", async () => {
+  const asKeys = { guardOf: () => cart("guard") };
+
+  it.each([
+    ["locks", {}],
+    ["keys", asKeys],
+  ])("let a claim of a few %s see the first alarm of a commit for which it has waited", async (kind, request) => {
     const [old, next] = [storeWith({ url }), storeWith({ url })];
-    const ids = [cart("f1"), cart("f2")];
+    const ids = [cart(`${kind}1`), cart(`${kind}2`)];
     const writes = await writesTo(old, ids, { state: "new", alarms: [{ name: "n", at: 7 }] });
-    const release = await lock("f2");
+    const release = await lock(`${kind}2`);
     const committed = old.commit(writes);
     await expect.poll(waiting).toBe(1);
-    const claimed = next.claim([cart("f1"), cart("f0")]);
+    const claimed = next.claim([cart(`${kind}1`), cart(`${kind}0`), cart(`${kind}3`)], request);
     await expect.poll(waiting).toBe(2);
     await release();
     expect(await committed).toEqual(["ok", "ok"]);
-    expect(await claimed).toMatchObject([{ state: "new", alarms: [{ name: "n", at: 7 }] }, { state: null }]);
+    const written = { state: "new", alarms: [{ name: "n", at: 7 }] };
+    expect(await claimed).toMatchObject([written, { state: null }, { state: null }]);
+  });
+
+  it("load a few small keys without a cursor, and large keys with one request once they are known", async () => {
+    const pool = poolWith({ connectionString: url, max: 1, application_name: "sizes" });
+    const store = storeWith({ pool });
+    const [small, large] = ["small", "large"].map((name) => [1, 2, 3].map((at) => cart(name + at))) as [Ids, Ids];
+    await store.commit(await writesTo(store, small, { state: "s", alarms: [{ name: "n", at: 7 }] }));
+    await store.commit(await writesTo(store, large, { state: "l".repeat(3_000) }));
+    const load = async (ids: Ids) => {
+      const checkOuts = vi.fn();
+      pool.on("acquire", checkOuts);
+      const states = (await store.claim(ids, asKeys)).map(({ alarms, state }) => `${state?.length} ${alarms.length}`);
+      const hasCursor = (await sessions("application_name = 'sizes' AND query LIKE '%DECLARE%'")) === 1;
+      return { state: [...new Set(states)].join(), requests: checkOuts.mock.calls.length, hasCursor };
+    };
+    expect(await load(small)).toEqual({ state: "1 1", requests: 1, hasCursor: false });
+    expect(await load(large)).toEqual({ state: "3000 0", requests: 2, hasCursor: true });
+    expect(await load(large)).toEqual({ state: "3000 0", requests: 1, hasCursor: true });
+    await load(small);
+    expect(await load(small)).toEqual({ state: "1 1", requests: 1, hasCursor: false });
   });
 
   it("cause no deadlock between batches with opposite orders", async () => {
@@ -68,7 +96,7 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
   });
 
   // Without a limit, the store first tries the statement for small records, whose response has to stay small.
-  it.each([{ maxBytes: 2 ** 30 }, {}])(
+  it.each([{ maxBytes: 2 ** 30 }, {}, asKeys])(
     "hold no row lock while a paused node does not read, with %j",
     async (request) => {
       const pool = poolWith({ connectionString: url, max: 1 });
@@ -79,7 +107,7 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
       const socket = (client as unknown as pg.Client).connection.stream as Socket;
       client.release();
       socket.pause();
-      const claimed = paused.claim([cart("c1"), cart("c2")], request);
+      const claimed = paused.claim([cart("c1"), cart("c2"), cart("c3")], request);
       if ("maxBytes" in request) await expect.poll(() => sessions("wait_event = 'ClientWrite'")).toBe(1);
       else await expect.poll(() => socket.readableLength).toBeGreaterThan(0);
       expect(await outcome(other.claim([cart("c2")]))).toBe("fine");

@@ -3,14 +3,14 @@
 import { type ClaimRequest, isPeeked, type RecordId } from "@rollcall/core/store";
 import { value } from "../connections/requests.js";
 import { waitForStandbys, waitUnlessReadOnly } from "../server/durability.js";
-import { byId, DURABLE, integer, keptText, MICROSECONDS, type Query, recordset } from "./queries.js";
+import { byId, DURABLE, integer, keptText, MICROSECONDS, type Query, recordset, SAME_ID } from "./queries.js";
 import type { StoreTables } from "./tables.js";
 
 const OF_RECORD = "WHERE collection = given.collection AND key = given.key";
 const ALARMS = "json_agg(json_build_object('name', name, 'at', at))::text";
 const CLAIM_COLUMNS = "is_peeked boolean, guard_collection text, guard_key text";
 /** A record of this size fits into the buffers of a connection, so it can be sent while its row is locked. */
-const SMALL_BYTES = 7_000;
+export const SMALL_BYTES = 7_000;
 
 /**
  * Rows: as {@link loadQuery}, with {@link missing}, and with `skipped` if a record has appeared between its statements.
@@ -84,6 +84,34 @@ const plainClaim = keptText(
     SELECT claimed.version::text, NULL::text AS missing, ${awaitStandbys(states)}::text AS waits,
       CASE WHEN is_peeked AND (TABLE is_plain) THEN found.state ELSE claimed.state END AS state
     FROM found LEFT JOIN claimed USING (collection, key) ORDER BY place`,
+);
+
+/**
+ * A claim of small records that all have guards, as one statement. Rows: as {@link claimQuery}. Both `version` and
+ * `missing` are null if the records are large, or if the record has changed after the statement's snapshot.
+ */
+export function guardedClaimQuery(tables: StoreTables, ids: readonly RecordId[], request: ClaimRequest): Query {
+  const text = guardedClaim(tables);
+  return { settings: DURABLE, text, values: [givenOf(ids, request)], locksRows: true, prepared: [text], ids };
+}
+
+const guardedClaim = keptText(
+  ({
+    alarms,
+    states,
+  }) => `WITH found AS (SELECT given.*, version, state, (SELECT ${ALARMS} FROM ${alarms} ${OF_RECORD}) AS alarms
+      FROM ${recordset(1, `place integer, ${CLAIM_COLUMNS}`)}
+      LEFT JOIN LATERAL (SELECT version, state FROM ${states} ${OF_RECORD} LIMIT 1) AS stored ON true),
+    is_small AS (SELECT coalesce(sum(octet_length(state)), 0) + coalesce(sum(octet_length(alarms)), 0) <= ${SMALL_BYTES}
+      FROM found),
+    claimed AS (UPDATE ${states} AS stored SET version = greatest(stored.version + 1, ${MICROSECONDS}) FROM found AS given
+      WHERE ${SAME_ID} AND stored.version = given.version AND is_peeked IS NULL AND (TABLE is_small)
+      RETURNING place, stored.version, stored.state)
+    SELECT claimed.version::text, CASE WHEN (TABLE is_small) THEN alarms END AS alarms, ${awaitStandbys(states)}::text AS waits,
+      CASE WHEN given.version IS NULL AND (TABLE is_small)
+        THEN ${missing(states, "given.guard_collection", "given.guard_key")} END AS missing,
+      CASE WHEN is_peeked AND (TABLE is_small) THEN given.state ELSE claimed.state END AS state
+    FROM found AS given LEFT JOIN claimed USING (place) ORDER BY place`,
 );
 
 /** For a record that stays missing: its version and that of its guard, with a comma. */

@@ -16,7 +16,7 @@ import { endSessions, type Result } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
 import { type PostgresClient, serverOf } from "../server/server.js";
-import { claim, recordOf } from "./claims.js";
+import { claimsIn, recordOf } from "./claims.js";
 import { commitQuery } from "./commit-queries.js";
 import { readQuery } from "./load-queries.js";
 import {
@@ -122,6 +122,7 @@ export function storeOn(
     return ids.every(({ collection }) => /\/(~identity|\$\/tenures)$/.test(collection)) ? ofTenures : ofLocks;
   };
   const transact = transactionsOn(sessionsFor, server, tables);
+  const claim = claimsIn(tables);
 
   const findLocked = async (ids: readonly Changed[], request: Parameters<Transact>[0]) => {
     const withAlarms = ids.filter(({ alarms }) => alarms?.length);
@@ -164,7 +165,7 @@ export function storeOn(
     timeoutMs: Math.max(timeoutMs, server.connectTimeoutMs * (server.destination?.hosts.length ?? 1)) + timeoutMs / 3,
     async claim(ids, request) {
       const run = async (query: Query) => (await change(ids, request, query)).rows;
-      const records = await claim(run, tables, ids, request);
+      const records = await claim(run, ids, request);
       if (records.every((record) => record !== null)) return records;
       // A claim can be repeated, although it has changed the other records.
       const skipped = new Error("A record was rejected without an error");
