@@ -99,6 +99,38 @@ for (const program of [mariadb, mysql]) {
       },
     );
 
+    const asKeys = { peeked: idOf("identity"), guardOf: () => idOf("lock") };
+
+    // "INSERT ... ON DUPLICATE KEY UPDATE Statement": the count is 1 for a new row, and 2 for an updated one.
+    it.each([
+      ["keys", 2, asKeys],
+      ["locks", 4, {}],
+    ])("loading %s that exist takes %i round trips, and fences their last owner", async (_, trips, request) => {
+      const { store, tap } = await tapped();
+      const ids = ["identity", "a", "b"].map(idOf);
+      await store.claim(ids);
+      await store.claim(ids, request);
+      const old = await prepare(store, "a");
+      const before = tap.roundTrips;
+      const [, record] = await store.claim(ids, request);
+      expect(tap.roundTrips - before).toBe(trips);
+      expect(await store.commit([old])).toEqual(["fenced"]);
+      expect(await store.commit([{ ...old, version: record?.version ?? 0 }])).toEqual(["ok"]);
+    });
+
+    it.each([
+      ["written", { alarms: ALARM }, { state: "new", alarms: ALARM }],
+      ["removed", { state: null, isLast: true }, { state: null, alarms: [] }],
+    ])("a load has the key that was %s between its read and its update", async (_, content, expected) => {
+      const { store, tablePrefix, tap } = await tapped();
+      const { store: old } = open({ url: server.url(), tablePrefix });
+      for (const key of "ab") await old.commit([await prepare(old, key, { state: "old" })]);
+      const writes = [await prepare(old, "a", content)];
+      tap.before = async (chunk) => chunk.includes("SET version = GREATEST") && old.commit(writes.splice(0));
+      const [, ...records] = await store.claim(["identity", "a", "b"].map(idOf), asKeys);
+      expect(records).toMatchObject([expected, { state: "old" }]);
+    });
+
     // "Range Optimization": above range_optimizer_max_mem_size, the server scans.
     it("the largest batch does not wait for a locked row between its own", async () => {
       const { store, tablePrefix } = open();

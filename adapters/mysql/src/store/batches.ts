@@ -3,8 +3,11 @@ import type { Row, Value } from "../server/session.js";
 
 /** A scan would wait for the locks of other records. The optimizer prefers one in a small table. */
 export const BY_ID = "FORCE INDEX (PRIMARY)";
-/** The server limits the number of prepared statements, so a statement has one of a few sizes. */
-const SIZES = [1, 4, 8, 16, 32, 48, 64, 128, 256, 512, 1_024];
+/**
+ * The server limits the number of prepared statements, so a statement has one of a few sizes. A node locks 128 or 512
+ * shards ahead, and its claim has one more row for the identity of the store.
+ */
+const SIZES = [1, 4, 8, 16, 32, 48, 64, 129, 256, 513, 1_024];
 /** More rows share a statement only if each is short, because the filling and repeated keys add to its bytes. */
 const MOST_ROWS = { long: 128, short: 1_024 };
 const SHORT_BYTES = 256;

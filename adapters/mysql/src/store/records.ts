@@ -1,32 +1,32 @@
-import type { ClaimRequest, RecordId, RecordWrite, StoredAlarm, StoredRecord, WriteResult } from "@rollcall/core/store";
+import type { ClaimRequest, RecordId, RecordWrite, StoredRecord, WriteResult } from "@rollcall/core/store";
 import { takesNoWrites } from "../server/failures.js";
 import { coded, IS_PRIMARY, type Session } from "../server/session.js";
 import { MICROSECONDS, type Tables } from "../server/tables.js";
 import { BY_ID, batches, conditions, type Entry, entriesOf, labelOf, sorted } from "./batches.js";
-import { createRows, findUnclaimed, neededVersion } from "./missing-records.js";
+import { createRows, neededVersion } from "./missing-records.js";
+import { claimQuickly } from "./quick-claim.js";
+import { takeSnapshot } from "./snapshot.js";
 
 /** What a packet contains besides a state, at most. */
 const OVERHEAD_BYTES = 4_096;
-/** With so many alarms in one statement, a load first asks for the sizes of its records. */
-const MANY_ALARMS = 2_048;
 const LARGEST_BIGINT = 2n ** 63n - 1n;
-/** The kinds of rows in the result of a load. */
-const [STATE, ALARM, REPLICA] = [0, 1, 2];
 
 /** Reads and writes records. The lock on the row of a record also protects its alarms. */
 export class Records {
+  readonly #tables: Tables;
   readonly #alarms: string;
   readonly #states: string;
   readonly #acceptsReplica: boolean;
 
-  constructor({ names }: Tables, acceptsReplica: boolean) {
+  constructor(tables: Tables, acceptsReplica: boolean) {
+    this.#tables = tables;
     this.#acceptsReplica = acceptsReplica;
-    [this.#alarms, this.#states] = names as [string, string];
+    [this.#alarms, this.#states] = tables.names as [string, string];
   }
 
   async claim(session: Session, ids: readonly RecordId[], request: ClaimRequest): Promise<StoredRecord[]> {
     const entries = entriesOf(ids);
-    const found = await findUnclaimed(session, this.#states, entries, request);
+    const found = await claimQuickly(session, this.#tables, entries, request);
     const rest = entries.filter((entry) => !found.has(entry));
     const claimed = found.size > 0 && rest.length === 0 ? [] : await this.#claimAll(session, rest, request.maxBytes);
     for (const [at, record] of claimed.entries()) found.set(rest[at] as Entry, record);
@@ -39,14 +39,14 @@ export class Records {
     return session.transaction(async () => {
       // A claim needs the primary. The load below checks that only if the store accepts no replica.
       if (this.#acceptsReplica) await session.requirePrimary();
-      // Versions follow the clock, so that they also grow after a row was removed. A statement reads the clock when it
-      // starts, and a row can be removed while it waits. So the first one only locks.
-      const version = `IF(?, GREATEST(version + 1, ${MICROSECONDS}), version)`;
-      for (const raises of [0, 1]) {
-        for (const { sql, values } of batches(rows, "(?, ?, 0)", ",")) {
-          const insert = `INSERT INTO ${this.#states} (collection, \`key\`, version) VALUES ${sql}`;
-          await session.change(`${insert} ON DUPLICATE KEY UPDATE version = ${version}`, [...values, raises]);
-        }
+      for (const { sql, values } of batches(rows, "(?, ?, 0)", ",")) {
+        const upsert = `INSERT INTO ${this.#states} (collection, \`key\`, version) VALUES ${sql}
+          ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, ${MICROSECONDS})`;
+        // The server counts 2 for an updated row, which also has 2 values, and 1 for a new row.
+        const hasInserted = (await session.change(upsert, values)) < values.length;
+        // A new row needs a version above that of a removed one. A statement reads the clock when it starts, and a row
+        // can be removed while the statement waits. So only a second statement gives a new row its version.
+        if (hasInserted) await session.change(upsert, values);
       }
       return (await this.#load(session, entries, maxBytes)) as StoredRecord[];
     });
@@ -208,44 +208,10 @@ export class Records {
   /** Small records take one statement. @throws Error on a replica that is not accepted */
   async #load(session: Session, all: readonly Entry[], maxBytes: number | undefined): Promise<(StoredRecord | null)[]> {
     const limit = all.length < 2 ? undefined : maxBytes;
-    const records = await this.#select(session, all, limit);
-    return records ?? (await this.#load(session, await this.#fitting(session, all, limit ?? Infinity), undefined));
-  }
-
-  /** @returns undefined if the records may exceed `maxBytes` */
-  async #select(
-    session: Session,
-    entries: readonly Entry[],
-    maxBytes = Infinity,
-  ): Promise<(StoredRecord | null)[] | undefined> {
-    const records = new Map<string, Omit<StoredRecord, "alarms">>();
-    const alarms = new Map(entries.map(({ label }): [string, StoredAlarm[]] => [label, []]));
-    const share = Math.min(Math.floor(maxBytes / entries.length), 2 ** 32);
-    const isBounded = maxBytes < Infinity;
-    let bytes = 0;
-    for (const { sql, values } of conditions(entries)) {
-      // One statement has one snapshot.
-      const select = `SELECT collection, \`key\`, ${STATE}, version, IF(LENGTH(state) > ?, NULL, state), LENGTH(state)
-          FROM ${this.#states} ${BY_ID} WHERE ${sql}
-        UNION ALL (SELECT collection, \`key\`, ${ALARM}, at, name, LENGTH(name)
-          FROM ${this.#alarms} ${BY_ID} WHERE ${sql} ${isBounded ? `LIMIT ${MANY_ALARMS}` : ""})
-        UNION ALL SELECT NULL, NULL, ${REPLICA}, 0, NULL, 0 FROM DUAL WHERE NOT (${IS_PRIMARY})`;
-      const rows = await session.rows(select, [share, ...values, ...values]);
-      if (isBounded && rows.length >= MANY_ALARMS) return undefined;
-      for (const row of rows) {
-        const [, , kind, number, text, length] = row;
-        if (Number(kind) === REPLICA && this.#acceptsReplica) continue;
-        if (Number(kind) === REPLICA) throw coded("READ_ONLY", "The server is read-only");
-        bytes += Number(length);
-        if (Number(length) > share || bytes > maxBytes) return undefined;
-        if (Number(kind) === ALARM) alarms.get(labelOf(row))?.push({ name: String(text), at: Number(number) });
-        else records.set(labelOf(row), { version: Number(number), state: text === null ? null : String(text) });
-      }
-    }
-    return entries.map(({ label }) => {
-      const record = records.get(label);
-      return record ? { ...record, alarms: alarms.get(label) ?? [] } : null;
-    });
+    const { isWhole, now, records } = await takeSnapshot(session, this.#tables, all, limit);
+    if (now === undefined && !this.#acceptsReplica) throw coded("READ_ONLY", "The server is read-only");
+    if (isWhole) return all.map(({ label }) => records.get(label) ?? null);
+    return await this.#load(session, await this.#fitting(session, all, limit ?? Infinity), undefined);
   }
 
   /** The entries up to the one that reaches `maxBytes`. */
