@@ -335,6 +335,41 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     expect(await statesOf("inserted").countDocuments({ version: { $type: "double" } })).toBe(40);
   });
 
+  const lockWrites = async (store: Store, keys: readonly string[]) => {
+    const ids = keys.map((key) => ({ collection: "shop/$/slots", key }));
+    const records = await store.claim(ids);
+    return ids.map((id, at) => ({ ...id, version: records[at]?.version ?? 0, state: "held", alarms: [], shard: 0 }));
+  };
+  const LOCKS = Array.from({ length: 40 }, (_, at) => `cart/${at + 10}`);
+
+  it("claims and writes many locks with a few updates, and fences only the lock that was claimed again", async () => {
+    await using client = new MongoClient(urlOf("locks"), { monitorCommands: true });
+    await using store = mongodbStore({ client, timeoutMs: 30_000 });
+    const first = await lockWrites(store, LOCKS);
+    let updates = 0;
+    client.on("commandStarted", ({ command }) => {
+      updates += command.updates?.length ?? 0;
+    });
+    const writes = await lockWrites(store, LOCKS);
+    await lockWrites(store, LOCKS.slice(7, 8));
+    const results = await store.commit(writes);
+    expect(updates).toBeLessThanOrEqual(8);
+    expect(results).toEqual(LOCKS.map((_, at) => (at === 7 ? "fenced" : "ok")));
+    expect(await store.peek?.(writes)).toEqual(LOCKS.map((_, at) => (at === 7 ? null : "held")));
+    expect(await store.commit(first)).not.toContain("ok");
+  });
+
+  it("does not say that nothing has changed if an update of many locks fails half way", async () => {
+    await using store = mongodbStore({ url: urlOf("half") });
+    const writes = await lockWrites(store, LOCKS);
+    await server.client
+      .db("half")
+      .command({ collMod: "rollcall_states", validator: { "_id.key": { $ne: LOCKS[20] } }, validationLevel: "strict" });
+    const error = await store.commit(writes).catch((thrown) => thrown);
+    expect(error.message).toContain("validator");
+    expect(error.isRejected).toBeUndefined();
+  });
+
   it("shares one login among its requests, pauses longer after each refusal, and then uses a new password", async () => {
     const times: number[] = [];
     const password = () => (times.push(performance.now()) > 4 ? ROOT.secret : "wrong");

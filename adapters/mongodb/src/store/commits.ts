@@ -64,7 +64,7 @@ function partsOf(writes: readonly RecordWrite[], most: number): RecordWrite[][] 
 /** The server only counts the updates that it has applied. If it has fenced some, a mark tells which. */
 async function commitPart(requests: Requests, writes: readonly RecordWrite[]): Promise<WriteResult[]> {
   const mark = randomUUID();
-  const count = await requests.update(...writes.map((write) => updateOf(write, mark)));
+  const count = await requests.update(...updatesOf(writes, mark));
   if (count === writes.length) return writes.map(() => "ok");
   await requests.requireCollection();
   if (count === 0) return writes.map(() => "fenced");
@@ -96,6 +96,21 @@ const MERGED_ALARMS = {
     { $filter: { input: "$$changes", cond: { $ne: ["$$this.at", null] } } },
   ],
 };
+
+/**
+ * Locks that were claimed together get equal writes, and one update of many documents costs the server far less. Writes
+ * of actors never share an update, because its error would not say whether it has changed some documents.
+ */
+function updatesOf(writes: readonly RecordWrite[], mark: string): Document[] {
+  const groups = Map.groupBy(writes, (write) => {
+    const { alarms, collection, isLast, shard, state, version } = write;
+    return collection.endsWith("/$/slots") ? JSON.stringify({ alarms, isLast, shard, state, version }) : write;
+  });
+  return Array.from(groups.values(), (group) => {
+    const update = updateOf(group[0] as RecordWrite, mark);
+    return group.length === 1 ? update : { ...update, q: { ...update.q, _id: { $in: group.map(idOf) } }, multi: true };
+  });
+}
 
 function updateOf(write: RecordWrite, mark: string): Document {
   const { alarms, isLast, shard, state, version } = write;

@@ -107,12 +107,17 @@ async function claimAll(
       .value;
   if (ids.length <= FEW) return await Promise.all(ids.map(claimOne));
 
-  const updates = ids
-    .filter((id) => !missing?.ids.has(id))
-    .map((id) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true }));
+  const others = ids.filter((id) => !missing?.ids.has(id));
   const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark, guardOf)] : [];
-  const most = updatesPerCommand(updates.length);
-  while (updates.length > 0) commands.push(requests.update(...updates.splice(0, most)));
+  // One update of many documents costs the server half as much, but cannot create them.
+  const updatesOf = (part: readonly RecordId[]) =>
+    missing === undefined
+      ? part.map((id) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true }))
+      : Array.from(Map.groupBy(part, (id) => Boolean(guardOf?.(id))).values(), (alike) => {
+          return { q: { _id: { $in: alike.map(idOf) } }, u: updateOf(alike[0] as RecordId), multi: true };
+        });
+  const most = updatesPerCommand(others.length);
+  while (others.length > 0) commands.push(requests.update(...updatesOf(others.splice(0, most))));
   await Promise.all(commands);
   const documents = await load(requests, ids, maxBytes);
   const overtaken = documents.flatMap((document, at) => (document?.claim === mark ? [] : at));
