@@ -131,6 +131,20 @@ for (const program of [mariadb, mysql]) {
       expect(records).toMatchObject([expected, { state: "old" }]);
     });
 
+    it("a key that is created and removed during a load of many long keys gets a higher version", async () => {
+      const { store, tablePrefix, tap } = await tapped();
+      const { store: old } = open({ url: server.url(), tablePrefix });
+      const ids = [...Array.from({ length: 200 }, (_, at) => idOf(`${at}`.padEnd(300))), idOf("removed")];
+      let removed = Infinity;
+      tap.before = async (chunk) => {
+        if (!chunk.includes("removed") || removed < Infinity) return;
+        const write = await prepare(old, "removed", { state: null, isLast: true });
+        removed = write.version;
+        await old.commit([write]);
+      };
+      expect((await store.claim(ids, { guardOf: asKeys.guardOf })).at(-1)?.version).toBeGreaterThan(removed + 1);
+    });
+
     // "Range Optimization": above range_optimizer_max_mem_size, the server scans.
     it("the largest batch does not wait for a locked row between its own", async () => {
       const { store, tablePrefix } = open();

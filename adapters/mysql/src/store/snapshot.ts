@@ -13,7 +13,7 @@ export interface Snapshot {
   readonly records: ReadonlyMap<string, StoredRecord>;
   /** False if the records may exceed `maxBytes`. Only their versions and the peeked state can be used then. */
   readonly isWhole: boolean;
-  /** The server's clock in microseconds. Undefined if the server is a replica. */
+  /** The server's clock at the last statement, in microseconds. Undefined if the server is a replica. */
   readonly now: number | undefined;
 }
 
@@ -52,5 +52,5 @@ export async function takeSnapshot(
         records.set(labelOf(row), { version: Number(number), state: text === null ? null : String(text), alarms: own });
     }
   }
-  return { records, isWhole, now: clocks.includes(0) ? undefined : Math.min(...clocks) };
+  return { records, isWhole, now: clocks.includes(0) ? undefined : Math.max(...clocks) };
 }
