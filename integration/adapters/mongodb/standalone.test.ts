@@ -359,15 +359,17 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     expect(await store.commit(first)).not.toContain("ok");
   });
 
-  it("does not say that nothing has changed if an update of many locks fails half way", async () => {
-    await using store = mongodbStore({ url: urlOf("half") });
+  it.each([
+    [0, true],
+    [20, undefined],
+  ])("an update of many locks that a validator stops after %i has isRejected: %s", async (done, isRejected) => {
+    await using store = mongodbStore({ url: urlOf(`stopped${done}`) });
     const writes = await lockWrites(store, LOCKS);
-    await server.client
-      .db("half")
-      .command({ collMod: "rollcall_states", validator: { "_id.key": { $ne: LOCKS[20] } }, validationLevel: "strict" });
+    const validator = { $or: [{ state: null }, { "_id.key": { $ne: LOCKS[done] } }] };
+    await server.client.db(`stopped${done}`).command({ collMod: "rollcall_states", validator });
     const error = await store.commit(writes).catch((thrown) => thrown);
-    expect(error.message).toContain("validator");
-    expect(error.isRejected).toBeUndefined();
+    expect((await store.peek?.(writes))?.filter(Boolean)).toHaveLength(done);
+    expect([error.message, error.isRejected]).toEqual([expect.stringContaining("validator"), isRejected]);
   });
 
   it("shares one login among its requests, pauses longer after each refusal, and then uses a new password", async () => {

@@ -196,9 +196,7 @@ export class Requests {
     const { code, errmsg } = rejection;
     // These messages quote the document.
     const message = isAboutContent(code) ? `The server rejected a document of ${name} with the code ${code}` : errmsg;
-    // The count leaves out what a failed update of several documents has changed.
-    const isCounted = fields.updates?.every(({ multi }: Document) => !multi) ?? true;
-    throw Object.assign(new Error(message), { code, ...(isCounted && { applied }) });
+    throw Object.assign(new Error(message), { code, applied });
   }
 
   /** @returns the number of documents that have matched or were inserted */

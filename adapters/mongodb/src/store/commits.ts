@@ -64,7 +64,14 @@ function partsOf(writes: readonly RecordWrite[], most: number): RecordWrite[][] 
 /** The server only counts the updates that it has applied. If it has fenced some, a mark tells which. */
 async function commitPart(requests: Requests, writes: readonly RecordWrite[]): Promise<WriteResult[]> {
   const mark = randomUUID();
-  const count = await requests.update(...updatesOf(writes, mark));
+  const updates = updatesOf(writes, mark);
+  const count = await requests.update(...updates).catch(async (error) => {
+    if (error.applied !== 0 || updates.length === writes.length) throw error;
+    // The server does not count what a failed update of several documents has changed.
+    const match = { $or: updates.map(({ q }) => q) };
+    const unchanged = await requests.aggregate([{ $match: match }, { $project: { _id: 1 } }]);
+    throw Object.assign(error, { applied: writes.length - unchanged.length });
+  });
   if (count === writes.length) return writes.map(() => "ok");
   await requests.requireCollection();
   if (count === 0) return writes.map(() => "fenced");
@@ -98,8 +105,8 @@ const MERGED_ALARMS = {
 };
 
 /**
- * Locks that were claimed together get equal writes, and one update of many documents costs the server far less. Writes
- * of actors never share an update, because its error would not say whether it has changed some documents.
+ * Locks that were claimed together get equal writes, and one update of many documents costs the server far less. The
+ * states of actors mostly differ, and can be large, so they are not compared.
  */
 function updatesOf(writes: readonly RecordWrite[], mark: string): Document[] {
   const groups = Map.groupBy(writes, (write) => {
