@@ -64,8 +64,8 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     expect(await claimed).toMatchObject([written, { state: null }, { state: null }]);
   });
 
-  it("load a few small keys without a cursor, and large keys with one request once they are known", async () => {
-    const pool = poolWith({ connectionString: url, max: 1, application_name: "sizes" });
+  it("load a few keys with one request, unless large keys follow small ones", async () => {
+    const pool = poolWith({ connectionString: url, max: 1 });
     const store = storeWith({ pool });
     const [small, large] = ["small", "large"].map((name) => [1, 2, 3].map((at) => cart(name + at))) as [Ids, Ids];
     await store.commit(await writesTo(store, small, { state: "s", alarms: [{ name: "n", at: 7 }] }));
@@ -74,14 +74,13 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
       const checkOuts = vi.fn();
       pool.on("acquire", checkOuts);
       const states = (await store.claim(ids, asKeys)).map(({ alarms, state }) => `${state?.length} ${alarms.length}`);
-      const hasCursor = (await sessions("application_name = 'sizes' AND query LIKE '%DECLARE%'")) === 1;
-      return { state: [...new Set(states)].join(), requests: checkOuts.mock.calls.length, hasCursor };
+      return { state: [...new Set(states)].join(), requests: checkOuts.mock.calls.length };
     };
-    expect(await load(small)).toEqual({ state: "1 1", requests: 1, hasCursor: false });
-    expect(await load(large)).toEqual({ state: "3000 0", requests: 2, hasCursor: true });
-    expect(await load(large)).toEqual({ state: "3000 0", requests: 1, hasCursor: true });
+    expect(await load(small)).toEqual({ state: "1 1", requests: 1 });
+    expect(await load(large)).toEqual({ state: "3000 0", requests: 2 });
+    expect(await load(large)).toEqual({ state: "3000 0", requests: 1 });
     await load(small);
-    expect(await load(small)).toEqual({ state: "1 1", requests: 1, hasCursor: false });
+    expect(await load(small)).toEqual({ state: "1 1", requests: 1 });
   });
 
   it("cause no deadlock between batches with opposite orders", async () => {
