@@ -102,7 +102,7 @@ export class Succession {
     const why =
       this.#context.own.places.length > 0
         ? "It may be cut off"
-        : "This node cannot identify its machine, and so cannot tell whether that cluster has ended. Let the process read /proc. The cluster may still run";
+        : "This node cannot identify its machine, and so cannot tell whether that cluster has ended. On Linux, let the process read /proc. The cluster may still run";
     return `the previous cluster, at ${names}, does not respond. ${why}, so this node waits for up to ${seconds} s before it takes its place`;
   }
 
