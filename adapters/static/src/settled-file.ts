@@ -65,6 +65,8 @@ async function attempt({
 }: SettledFileOptions): Promise<Attempt> {
   try {
     if ((await stat(file)).size <= maxBytes) {
+      // A stream whose signal has aborted already opens its file, and never closes it.
+      signal.throwIfAborted();
       // A file can grow, and a pipe has no size.
       const bytes = Buffer.concat(await createReadStream(file, { end: maxBytes, signal }).toArray());
       if (bytes.length <= maxBytes) return { text: decodeText(bytes) };

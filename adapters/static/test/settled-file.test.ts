@@ -1,4 +1,15 @@
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { readlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "@rollcall/core";
@@ -40,6 +51,22 @@ describe("reading a file that changes", () => {
     writeFileSync(file, KNOWN);
   });
   afterEach(() => rmSync(directory, { recursive: true }));
+
+  it("a read that is aborted at its start leaves the file closed", async ({ skip }) => {
+    skip(process.platform !== "linux", "needs Linux for the list of open files");
+    const options = {
+      name: "static",
+      file,
+      clock: new ScriptedClock({}),
+      settleMs: SETTLE_MS,
+      looksCutOff: () => false,
+    };
+    expect(await readSettled({ ...options, signal: AbortSignal.abort() }, KNOWN)).toBeUndefined();
+    // This read gives the aborted one the time to open the file.
+    await readSettled({ ...options, signal: new AbortController().signal }, KNOWN);
+    const targets = () => readdirSync("/proc/self/fd").map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ""));
+    await expect.poll(() => Promise.all(targets())).not.toContain(realpathSync(file));
+  });
 
   const write = (text: string) => () => writeFileSync(file, text);
 
@@ -129,7 +156,8 @@ describe("reading a file that changes", () => {
     expect(await read(write(""), { 200: () => abort.abort() }, abort.signal)).toEqual({ text: undefined, atMs: 200 });
   });
 
-  it("a file behind a swapped link, as in a ConfigMap of Kubernetes, is read", async () => {
+  it("a file behind a swapped link, as in a ConfigMap of Kubernetes, is read", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for symbolic links");
     const swap = () => {
       mkdirSync(join(directory, "..2"));
       writeFileSync(join(directory, "..2/nodes"), "b:2\n");
