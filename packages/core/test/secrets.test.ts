@@ -71,8 +71,14 @@ describe("files that cannot be read", () => {
   it("the error has the path and the cause", async () => {
     expect(await errorOf("/nowhere/node.creds")).toMatchObject({
       code: "ENOENT",
-      message: expect.stringContaining("/nowhere/node.creds"),
+      message: expect.stringMatching(/[/\\]nowhere[/\\]node\.creds/),
     });
+  });
+
+  it("the path is not shown if Windows has made a secret an absolute path", () => {
+    const path = `${process.cwd()}\\hunter2`;
+    const thrown = Object.assign(new Error(`ENOENT: no such file, open '${path}'`), { code: "ENOENT", path });
+    expect(fileError(thrown).message).toBe("ENOENT: no such file (the path is not shown, as it may be a secret)");
   });
 
   it.each(["hunter2", "/9j4AAQSkZJRgABAQAAAQ=", "-----BEGIN X-----\nMIG\n", "eyJhbGciOi.".repeat(40), "s3cret\0"])(

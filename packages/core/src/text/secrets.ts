@@ -79,7 +79,8 @@ export function fileError(thrown: unknown, given?: string): Error {
     readonly code?: string;
     readonly path?: unknown;
   };
-  const shown = given ?? path;
+  // On Windows, the error has the absolute path, whose separators would make each secret look like a path.
+  const shown = given ?? (typeof path === "string" ? path.replace(`${process.cwd()}\\`, "") : path);
   if (!path || (typeof shown === "string" && /[/\\]|\.\w{1,10}$/.test(shown) && !looksSecret(shown))) return error;
   const [why = code] = /^\w+: [^,']+/.exec(error.message) ?? [];
   return Object.assign(new Error(`${why} (the path is not shown, as it may be a secret)`), { code });

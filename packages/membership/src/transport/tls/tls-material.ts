@@ -33,7 +33,7 @@ export function readKeys(piece: Piece, passphrase: string | undefined): KeyObjec
     } catch (cause) {
       if (!/ENCRYPTED/.test(text)) return unusable(piece, "is not a private key that can be read", [], cause);
       const given = "settings.tls.passphrase";
-      const hint = passphrase?.includes("/") ? ". If it is the path of a file that has it, give { file }" : "";
+      const hint = /[/\\]/.test(passphrase ?? "") ? ". If it is the path of a file that has it, give { file }" : "";
       const why = passphrase === undefined ? `there is no ${given}` : `${given} does not fit${hint}`;
       return fail("TLS_PASSPHRASE_WRONG", `${piece.name} is encrypted, and ${why}`, cause);
     }
