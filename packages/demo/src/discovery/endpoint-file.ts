@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 /** The owner writes its process id right after it creates the lock. A lock without one for this long has no owner. */
 const UNSIGNED_LIMIT_MS = 1_000;
 const LOCK_RETRY_MS = 5;
+const REPLACE_ATTEMPTS = 200;
 
 /** Adds a line to a file that several processes share. Readers never see part of a line. */
 export async function addLine(file: string, line: string): Promise<void> {
@@ -17,8 +18,20 @@ export async function removeLine(file: string, line: string): Promise<void> {
     const lines = (await readFile(file, "utf8")).split("\n");
     const draft = `${file}.${process.pid}`;
     await writeFile(draft, lines.filter((each) => each !== line).join("\n"));
-    await rename(draft, file);
+    await replace(file, draft);
   });
+}
+
+/** Windows refuses to replace a file while another process reads it (nodejs/node #29481), and all nodes read this one. */
+async function replace(file: string, draft: string): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await rename(draft, file);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EPERM" || attempt === REPLACE_ATTEMPTS) throw error;
+      await sleep(LOCK_RETRY_MS);
+    }
+  }
 }
 
 /** Runs `change` while no other process changes the file. Otherwise a removal could drop a line that was just added. */

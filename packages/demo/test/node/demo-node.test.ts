@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { chooseDiscovery } from "../../src/choose-discovery.js";
 import { type DiscoveryPlan, removeFolder } from "../../src/discovery/discovery-plan.js";
 import { DemoNode } from "../../src/node/demo-node.js";
@@ -10,7 +10,8 @@ let discovery: DiscoveryPlan;
 beforeEach(async () => {
   ({ plan: discovery } = await chooseDiscovery({ discovery: "file" }, async () => ({ port: 1 })));
 });
-afterEach(() => removeFolder(discovery));
+// Windows keeps a file until the last read of it has ended.
+afterEach(() => vi.waitFor(() => removeFolder(discovery)));
 
 /** Runs a node, which leaves as soon as it listens. Returns its reports. */
 async function runNode(port?: number): Promise<ReportBody[]> {
