@@ -3,6 +3,7 @@
  * fetched as for tests, and put on the path.
  *
  * npm starts this process directly (`exec` in package.json), because a shell between them would not pass SIGTERM on.
+ * On Windows, `exec.cmd` stands in for that command.
  * The demonstration runs in the same process, so it receives all signals of npm and the terminal.
  */
 import { spawn } from "node:child_process";
