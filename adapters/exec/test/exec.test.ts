@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DiscoveryError, formatEndpoint } from "@rollcall/core";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type ExecDiscoveryOptions, execDiscovery } from "../src/index.js";
 
 type Options = Partial<ExecDiscoveryOptions>;
@@ -20,6 +20,8 @@ function folder(): string {
   onTestFinished(() => rmSync(path, { recursive: true }));
   return path;
 }
+
+beforeEach(({ skip }) => skip(process.platform === "win32", "needs Unix for sh and printf"));
 
 it.each([
   ["10.0.0.7 10.0.0.8\n", "10.0.0.7:7337 10.0.0.8:7337"],

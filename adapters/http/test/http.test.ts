@@ -226,7 +226,8 @@ it.each<[Partial<HttpDiscoveryOptions>, string, string]>([
   expect(await failure()).toMatchObject({ code, message: expect.stringContaining(message) });
 });
 
-it("a Unix socket replaces the host", async () => {
+it("a Unix socket replaces the host", async ({ skip }) => {
+  skip(process.platform === "win32", "needs Unix for sockets in files");
   const socketPath = join(tmpdir(), `rollcall-http-${process.pid}.sock`);
   expect(await (await serving((_, response) => response.end(ONE), { socketPath })).listed()).toHaveLength(1);
 });

@@ -108,7 +108,6 @@ describe("the choice of a proxy", () => {
   };
 
   it.each([
-    ["http://a.test", { http_proxy: "low:1", HTTP_PROXY: "up:1" }, "low:1"],
     ["http://a.test", { http_proxy: "", HTTP_PROXY: "http://[fd00::1]:1/" }, "[fd00::1]:1"],
     ["https://a.test", { HTTP_PROXY: "plain:1", https_proxy: "https://secure:1" }, "secure:1"],
     ["https://a.test", { HTTP_PROXY: "plain:1" }, undefined],
@@ -139,12 +138,17 @@ describe("the choice of a proxy", () => {
     expect(proxyOf(`http://${host}`, { HTTP_PROXY: "p:1", NO_PROXY })).toBe(isDirect ? undefined : "p:1");
   });
 
+  it("prefers the variable in lower case", ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for variables that differ only in case");
+    expect(proxyOf("http://a.test", { http_proxy: "low:1", HTTP_PROXY: "up:1" })).toBe("low:1");
+  });
+
   it("leaves out a Unix socket", () => {
     expect(proxyOf("http://docker", { HTTP_PROXY: "p:1" }, { socketPath: "/run/a.sock" })).toBeUndefined();
   });
 
   it.each(["socks5://me:sesame@p:1", "http://me:12/sesame@p", "me:sesame#@p:1"])("refuses %s", (HTTP_PROXY) => {
-    expect(() => proxyOf("http://a.test", { HTTP_PROXY })).toThrow("HTTP_PROXY must be");
+    expect(() => proxyOf("http://a.test", { HTTP_PROXY })).toThrow(/HTTP_PROXY must be/i);
     expect(() => proxyOf("http://a.test", { HTTP_PROXY })).not.toThrow("sesame");
   });
 });

@@ -80,7 +80,7 @@ describe("the service account", () => {
     setEnvironment(IN_POD);
     const serviceAccountPath = await folder(onTestFinished);
     await writeFile(join(serviceAccountPath, "token"), "\n");
-    const error = { code: "MISCONFIGURED", retryable: true, message: expect.stringMatching(/\/token is empty/) };
+    const error = { code: "MISCONFIGURED", retryable: true, message: expect.stringMatching(/[/\\]token is empty/) };
     await expect(load({ serviceAccountPath })).rejects.toMatchObject(error);
   });
 
@@ -90,7 +90,7 @@ describe("the service account", () => {
       ...{
         code: "MISCONFIGURED",
         retryable: true,
-        message: expect.stringMatching(/\/nowhere.*automountServiceAccountToken/),
+        message: expect.stringMatching(/[/\\]nowhere.*automountServiceAccountToken/),
       },
     });
   });
@@ -121,7 +121,7 @@ describe("kubeconfigs", () => {
         users: [{ name: "me", user: { token: "second" } }],
       }),
     );
-    expect(await load({ kubeconfig: `${one}:${two}` })).toMatchObject({
+    expect(await load({ kubeconfig: one + delimiter + two })).toMatchObject({
       url: "https://127.0.0.1:8001",
       token: "first",
     });
@@ -253,7 +253,7 @@ describe("kubeconfigs", () => {
       /use exec|by exec/,
     ],
     ["with a proxy", kubeconfigText({ server: "https://k", cluster: { "proxy-url": "http://p" } }), /proxy-url/],
-    ["with a missing token file", kubeconfigText({ server: "https://k", user: { tokenFile: "pki/t" } }), /pki\/t/],
+    ["with a missing token file", kubeconfigText({ server: "https://k", user: { tokenFile: "pki/t" } }), /pki[/\\]t/],
   ])("a kubeconfig %s is an error that names the fault", async (_, text, said) => {
     const kubeconfig = join(await folder(onTestFinished), "kubeconfig");
     await writeFile(kubeconfig, text);
@@ -265,7 +265,7 @@ describe("kubeconfigs", () => {
   });
 
   it("a missing kubeconfig is a retryable error", async () => {
-    const error = { code: "MISCONFIGURED", retryable: true, message: expect.stringContaining("/nowhere/config") };
+    const error = { code: "MISCONFIGURED", retryable: true, message: expect.stringContaining(join("/nowhere/config")) };
     await expect(load({ kubeconfig: "/nowhere/config" })).rejects.toMatchObject(error);
   });
 });

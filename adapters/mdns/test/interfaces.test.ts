@@ -40,7 +40,7 @@ describe("links", () => {
   });
 
   it("a link has the interface's addresses of both families", () => {
-    const [, six] = selectLinks(MACHINE, ["eth0"]);
+    const [, six] = selectLinks(MACHINE, ["eth0"], "linux");
     expect(six).toMatchObject({ multicastInterface: "::%eth0", zone: "eth0", isLoopback: false });
     expect(six?.addresses).toEqual(["10.0.0.7", "10.9.0.7", "fd00::7", "fe80::7"]);
   });

@@ -108,7 +108,8 @@ describe("real sockets", () => {
     await expect(announcing).rejects.toMatchObject({ code: "MISCONFIGURED" });
   });
 
-  it("a port that another program uses exclusively is reported with advice", async () => {
+  it("a port that another program uses exclusively is reported with advice", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for the error EADDRINUSE on the interface lo");
     const greedy = createSocket("udp4");
     greedy.bind(0, "0.0.0.0");
     await once(greedy, "listening");

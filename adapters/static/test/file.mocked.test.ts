@@ -119,7 +119,8 @@ describe("missing files", () => {
     expect(places(await discovery.lookup())).toEqual(["a:1"]);
   });
 
-  it.skipIf(process.getuid?.() === 0)("is told apart from one that may not be read", async () => {
+  it.skipIf(process.getuid?.() === 0)("is told apart from one that may not be read", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for modes");
     await write("a:1\n");
     await chmod(file, 0);
     await expect(make().lookup()).rejects.toMatchObject({ code: "FORBIDDEN", retryable: false });
@@ -177,7 +178,8 @@ describe("changes of a file", () => {
     expect(await until()).toHaveLength(1);
   });
 
-  it("a subscription detects at once that the link of a ConfigMap was swapped", async () => {
+  it("a subscription detects at once that the link of a ConfigMap was swapped", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for symbolic links");
     for (const [version, text] of Object.entries({ "..1": "a:1\n", "..2": "b:2\n" })) {
       await mkdir(join(directory, version));
       await writeFile(join(directory, version, "nodes"), text);
@@ -207,7 +209,8 @@ describe("changes of a file", () => {
 });
 
 describe("polling", () => {
-  it("a change behind a link to another directory is detected by polling", async () => {
+  it("a change behind a link to another directory is detected by polling", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for symbolic links");
     const elsewhere = join(directory, "elsewhere");
     await mkdir(elsewhere);
     await writeFile(join(elsewhere, "nodes"), "a:1\n");

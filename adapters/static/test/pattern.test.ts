@@ -88,7 +88,8 @@ it("an invalid target is reported with its file", async () => {
   expect([await lookup(), problems]).toEqual(["a:1", [expect.stringContaining("a.yml")]]);
 });
 
-it("a missing directory is a retryable failure, and not an empty listing", async () => {
+it("a missing directory is a retryable failure, and not an empty listing", async ({ skip }) => {
+  skip(process.platform === "win32", "needs Unix for removing a directory that is watched");
   const { lookup, path, subscribe } = scene({ "a.yml": group("a:1") });
   const next = subscribe();
   await next();

@@ -22,7 +22,8 @@ function inFolder() {
 }
 
 describe("rollcall certs", () => {
-  it("creates an authority and a certificate per node that only the owner can read", async () => {
+  it("creates an authority and a certificate per node that only the owner can read", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for modes");
     const { folder, certs, certificate } = inFolder();
     const { code, out, err } = await certs("--nodes", "Orders-1.internal/10.0.0.7/fd00::7,127.0.0.1", "--days", "7");
     expect([code, err]).toEqual([0, ""]);

@@ -47,7 +47,8 @@ it("--file-sd gives each key of the metadata a label of its own", async () => {
   expect(labels.replaceAll("__meta_rollcall_metadata_", "")).toBe("a_b,1 a_b_,2 u5730,東京 u74b0,本番");
 });
 
-it("--file-sd keeps the mode of the file, and writes through a symbolic link", async () => {
+it("--file-sd keeps the mode of the file, and writes through a symbolic link", async ({ skip }) => {
+  skip(process.platform === "win32", "needs Unix for modes and symbolic links");
   const folder = mkdtempSync(join(tmpdir(), "rollcall-file-sd-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [file, link] = [join(folder, "orders.json"), join(folder, "link.json")];

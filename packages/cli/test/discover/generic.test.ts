@@ -16,10 +16,11 @@ it("the query of an HTTP URL reaches its server, and the options follow a #", as
   expect(await discovery.lookup()).toEqual([{ host: "10.0.0.7", port: 1, metadata }]);
 });
 
-it.each([
+it.for([
   `exec:sh -c "echo 10.0.0.7" --query "[?state=='running'].ip"?defaultPort=1`,
   `exec:sh -c "echo 10.0.0.7; true"?defaultPort=1`,
   "exec:/bin/echo  '10.0.0.7:1'",
-])("%s runs the program with its arguments", async (where) => {
+])("%s runs the program with its arguments", async (where, { skip }) => {
+  skip(process.platform === "win32", "needs Unix for sh and echo");
   expect(await (await openDiscovery(where)).discovery.lookup()).toEqual([{ host: "10.0.0.7", port: 1 }]);
 });

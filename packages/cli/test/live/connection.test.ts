@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, normalize } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { rollcall, startCluster, startServer, TOKEN, unusedAddress, withToken } from "../support/live-node.js";
 
@@ -95,7 +95,7 @@ describe("a command for a live node", () => {
     [["members", "--port", "80"], "--port belongs to --discovery"],
     [["members", "--discovery", "mdns:orders", "--port", "x"], "such as 8080/cluster"],
     [["members", "--discovery", "mdsn:orders"], "did you mean mdns?"],
-    [["members", "--token-file", "/nowhere/token"], "/nowhere/token"],
+    [["members", "--token-file", "/nowhere/token"], normalize("/nowhere/token")],
     [["members", "--token", "secret"], "did you mean --token-file?"],
     [["members", "--wait", "none"], "--wait has to be a number"],
     [["members", "--timeout", "3"], "--timeout belongs to --wait"],

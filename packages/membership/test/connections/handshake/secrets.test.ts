@@ -68,7 +68,7 @@ describe("a secret in a file", () => {
   it("a missing file or a weak secret in it is refused without showing the secret", async () => {
     await expect(readSecrets({ file: "/nowhere/secret" })).rejects.toMatchObject({
       code: "INVALID_SETTING",
-      message: expect.stringMatching(/settings\.secret\.file cannot be read: .*\/nowhere\/secret/),
+      message: expect.stringMatching(/settings\.secret\.file cannot be read: .*[/\\]nowhere[/\\]secret/),
     });
     await expect(readSecrets([{ file: save("hunter2\n") }])).rejects.toMatchObject({
       code: "INVALID_SETTING",

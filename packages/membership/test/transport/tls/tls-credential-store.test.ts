@@ -1,4 +1,5 @@
 import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, unlinkSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VirtualClock } from "@rollcall/testkit";
@@ -20,7 +21,8 @@ const [first, second, third] = [
 /** A credential store with virtual time and real files in a folder. */
 async function keep(change: Partial<TlsSettings> = {}, wallClock = () => Date.now()) {
   const folder = mkdtempSync(join(tmpdir(), "rollcall-store-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  // Windows keeps a file until the last read of it has ended.
+  onTestFinished(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }));
   const file = (name: string) => join(folder, name);
   const write = ({ certificate, key }: Issued) => {
     writeFileSync(file("node.pem"), certificate);
@@ -134,7 +136,8 @@ describe("certificate files", () => {
     expect(subjects(taken)).toEqual(["CN=second"]);
   });
 
-  it("files that Kubernetes replaces through a symbolic link to a folder are reloaded each time", async () => {
+  it("files that Kubernetes replaces through a symbolic link to a folder are reloaded each time", async ({ skip }) => {
+    skip(process.platform === "win32", "needs Unix for symbolic links");
     const folder = mkdtempSync(join(tmpdir(), "rollcall-secret-"));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     let generation = 0;
