@@ -1,13 +1,15 @@
 /** `npm run release`: the steps of a release. See RELEASING.md. */
 import { parseArgs } from "node:util";
 import { REPOSITORY } from "./lib/workspace.ts";
-import { publish } from "./release/publish.ts";
+import { publish, publishFirst } from "./release/publish.ts";
 import { version } from "./release/version.ts";
 
 const HELP = `npm run release -- version
-npm run release -- publish --registry URL --repository URL [--remote NAME]
+npm run release -- first|publish --registry URL --repository URL [--remote NAME]
 
   version            turns the changesets into versions and changelogs, which you then commit
+  first              logs in to npm if necessary, builds, and publishes. It is for packages that npm does not have yet,
+                     and needs a terminal, in which npm asks for the second factor
   publish            publishes the built packages whose versions are missing in the registry, and pushes a tag for
                      each version. If it fails, run it again: it does the rest
 
@@ -34,14 +36,14 @@ function webAddress(option: "registry" | "repository"): string {
 
 try {
   const command = positionals.join(" ");
-  if (values.help || !["version", "publish"].includes(command)) {
+  if (values.help || !["version", "first", "publish"].includes(command)) {
     console.log(HELP);
     process.exitCode = values.help ? 0 : 2;
   } else if (command === "version") {
     version(REPOSITORY);
   } else {
     const [registry, repository] = [webAddress("registry"), webAddress("repository").replace(/\.git$/, "")];
-    await publish(REPOSITORY, { registry, repository, remote: values.remote });
+    await (command === "first" ? publishFirst : publish)(REPOSITORY, { registry, repository, remote: values.remote });
   }
 } catch (error) {
   console.error((error as Error).message);

@@ -45,13 +45,13 @@ jobs:
     steps:
       - name: Install Git, without which the checkout has no history
         run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends ca-certificates git
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           persist-credentials: false
           # Released packages are built out of the history.
           fetch-depth: 0
       - run: .github/prepare-debian.sh
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
           node-version: 20
           cache: npm
@@ -59,7 +59,7 @@ jobs:
       - name: Install npm 11, because Node.js 20 comes with npm 10
         run: npm install --global npm@11
       # Consul, CoreDNS and the newest etcd and NATS are built from source.
-      - uses: actions/setup-go@d35c59abb061a4a6fb18e82ac0862c26744d6ab5 # v5.5.0
+      - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
           go-version: "1.26"
           cache: false
@@ -67,7 +67,7 @@ jobs:
         run: |
           /usr/share/miniconda/bin/conda create --yes --quiet --prefix /opt/mamba --override-channels --channel conda-forge micromamba
           ln -s /opt/mamba/bin/micromamba /usr/local/bin/micromamba
-      - uses: actions/cache@5a3ec84eff668545956fd18022155c47e93e2684 # v4.2.3
+      - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
         with:
           path: .cache/servers
           key: servers-${{ matrix.part }}-${{ hashFiles('integration/harness/servers/**', 'integration/system/linearizability/checker/**') }}
@@ -79,12 +79,12 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           persist-credentials: false
           # Released packages are built out of the history.
           fetch-depth: 0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
           node-version: 24
           cache: npm

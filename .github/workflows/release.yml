@@ -31,10 +31,10 @@ jobs:
       # Provenance, and trusted publishing.
       id-token: write
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           fetch-depth: 0
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
           node-version: 24.20.0
       - run: npm ci --ignore-scripts
@@ -45,16 +45,10 @@ jobs:
           ROLLCALL_REQUIRE: signatures
       - run: npm run build
       - run: node scripts/sbom.ts
-      - name: Publish to npm's default registry
-        run: |
-          registry=$(npm config get registry)
-          # The file names the variable, so the token is not written to disk.
-          echo "${registry#https:}:_authToken=\${NODE_AUTH_TOKEN}" >>~/.npmrc
-          npm run release -- publish --registry "$registry" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - name: Publish to npm's default registry, as a trusted publisher
+        run: npm run release -- publish --registry "$(npm config get registry)" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
         env:
           NPM_CONFIG_PROVENANCE: "true"
-          # Trusted publishing cannot create a package. npm tries it first, and uses this token only if that fails.
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
       - name: Attach the bills of materials to a release
         run: |
           tags=$(git tag --points-at HEAD --list '@rollcall/*')

@@ -1,7 +1,7 @@
-/** Rehearses the script of the workflow Release against Verdaccio. Each test continues where the last one has ended. */
+/** Rehearses `npm run release` against Verdaccio. Each test continues where the last one has ended. */
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, request as forward } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -27,19 +27,34 @@ const configured = createServer((request, response) => {
   response.writeHead(404).end();
 });
 const misdirected: string[] = [];
+/** Stands in front of Verdaccio, and refuses to publish beyond a quota, as npm does (npm/cli #9313). */
+const limiter = createServer((request, response) => {
+  if (request.method === "PUT" && quota-- <= 0) {
+    request.resume().on("end", () => response.writeHead(429).end('{"error":"rate limited exceeded"}'));
+    return;
+  }
+  const { headers, method, url } = request;
+  request.pipe(
+    forward(`${verdaccio.url}${url}`, { method, headers }, (upstream) => {
+      upstream.pipe(response.writeHead(upstream.statusCode ?? 502, upstream.headers));
+    }),
+  );
+});
+let quota = 0;
+const limitedUrl = () => `http://127.0.0.1:${(limiter.address() as AddressInfo).port}`;
 let verdaccio: Verdaccio;
 let scratch: ScratchRepository;
 /** The commit from which each package was published. */
 const commits = new Map<string, string>();
 
 beforeAll(async () => {
-  await once(configured.listen(0, "127.0.0.1"), "listening");
+  for (const server of [configured, limiter]) await once(server.listen(0, "127.0.0.1"), "listening");
   verdaccio = await Verdaccio.start(REFUSED);
   [scratch] = await Promise.all([ScratchRepository.create(), installManagers()]);
   await logIn("maintainer");
 });
 afterAll(async () => {
-  configured.close();
+  for (const server of [configured, limiter]) server.close();
   await verdaccio?.[Symbol.asyncDispose]();
 });
 
@@ -47,7 +62,9 @@ async function logIn(user: string): Promise<void> {
   const other = `//127.0.0.1:${(configured.address() as AddressInfo).port}/`;
   // Without a token, npm would refuse to publish there, and would send no request.
   const settings = [`registry=http:${other}`, `@rollcall:registry=http:${other}`, `${other}:_authToken=fake`];
-  scratch.configureNpm(...settings, await verdaccio.addUser(user));
+  const token = await verdaccio.addUser(user);
+  const forLimiter = token.replace(new URL(verdaccio.url).host, new URL(limitedUrl()).host);
+  scratch.configureNpm(...settings, token, forLimiter, "fetch-retries=0");
 }
 
 const publish = () => scratch.release("publish", "--registry", verdaccio.url, "--repository", ADDRESS);
@@ -73,6 +90,19 @@ it("the first release keeps the versions of the manifests, and has its changeset
     expect(read(`${folder}/CHANGELOG.md`)).toBe(`# ${manifest.name}\n\n## ${manifest.version}\n\n${text}`);
   }
   await expect(publish()).rejects.toThrow("Commit or remove these changes first");
+});
+
+it("the command for the first release stops at E429, and then continues with the refused package", async () => {
+  const commit = await scratch.commit();
+  for (const published of [1, 2]) {
+    quota = 1;
+    const first = scratch.release("first", "--registry", limitedUrl(), "--repository", ADDRESS);
+    await expect(first).rejects.toThrow(
+      new RegExp(`code E429.+ ${PACKAGES.length - published} of \\d+ packages are left`, "s"),
+    );
+    await notePublished(commit);
+    expect(commits.size).toBe(published);
+  }
 });
 
 it("a publish stops at the first package that the registry refuses", async () => {

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Manifest, SCOPE } from "../lib/workspace.ts";
 import { runIn } from "./commands.ts";
@@ -48,10 +49,19 @@ export class NpmRegistry {
     }
   }
 
+  /** Lets the user log in, unless the session of the last login still holds. npm ends a session after two hours. */
+  logIn(folder: string): void {
+    if (spawnSync("npm", ["whoami", ...this.#target], { cwd: folder }).status === 0) return;
+    runIn(folder, "npm", "login", ...this.#target);
+  }
+
   /** Publishes the package in a folder, with the credentials in the settings of npm. */
   publish(folder: string): void {
-    // A registry for the scope, as `npm run registry` sets one, would win over `--registry`.
-    const target = [`--registry=${this.#url}/`, `--${SCOPE.slice(0, -1)}:registry=${this.#url}/`];
-    runIn(folder, "npm", "publish", "--ignore-scripts", ...target);
+    runIn(folder, "npm", "publish", "--ignore-scripts", ...this.#target);
+  }
+
+  /** A registry for the scope, as `npm run registry` sets one, would win over `--registry`. */
+  get #target(): string[] {
+    return [`--registry=${this.#url}/`, `--${SCOPE.slice(0, -1)}:registry=${this.#url}/`];
   }
 }

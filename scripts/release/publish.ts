@@ -2,12 +2,15 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type WorkspacePackage, workspacePackages } from "../lib/workspace.ts";
-import { git } from "./commands.ts";
+import { git, runIn } from "./commands.ts";
 import { NpmRegistry } from "./npm-registry.ts";
 import { inPublishingOrder, neededBy } from "./order.ts";
 import { stage } from "./stage.ts";
 import { pushTags, remoteTags, tagOf } from "./tags.ts";
 import { pendingChangesets } from "./version.ts";
+
+const RESUMING = `The same command continues with that package.
+After E429, wait before you run it again: npm limits how many packages an account publishes in a while.`;
 
 export interface PublishOptions {
   /** The URL of the npm registry, without a final `/`. */
@@ -46,15 +49,30 @@ export async function publish(root: string, { registry: url, repository, remote 
   const copies = mkdtempSync(join(tmpdir(), "rollcall-release-"));
   try {
     for (const pkg of missing) stage(root, pkg, join(copies, pkg.folder), { repository, commit });
-    for (const pkg of missing) {
+    for (const [done, pkg] of missing.entries()) {
       for (const { manifest } of neededBy(pkg, missing)) await registry.untilListed(manifest);
-      registry.publish(join(copies, pkg.folder));
+      try {
+        registry.publish(join(copies, pkg.folder));
+      } catch (cause) {
+        const left = `${missing.length - done} of ${packages.length} packages are left`;
+        throw new Error(`npm has not published ${pkg.manifest.name}, and ${left}. ${RESUMING}`, { cause });
+      }
     }
   } finally {
     rmSync(copies, { recursive: true, force: true });
   }
   pushTags(root, remote, newTags);
   console.log(`Published ${missing.length} of ${packages.length} packages, and pushed ${newTags.size} tags.`);
+}
+
+/** Does all that {@link publish} needs in the owner's terminal. Trusted publishing cannot create a package. */
+export async function publishFirst(root: string, options: PublishOptions): Promise<void> {
+  // Refuse before the login and the build, which take time.
+  releasedCommit(root);
+  new NpmRegistry(options.registry).logIn(root);
+  // Tests build beforehand: a build during the tests would change the files that they use.
+  if (process.env.ROLLCALL_BUILT === undefined) runIn(root, "npm", "run", "--silent", "build");
+  await publish(root, options);
 }
 
 /** @throws Error if the working tree is not ready to be published */
