@@ -91,10 +91,18 @@ export class SettingsReader implements Disposable {
   #optionsOf(declaration: Declaration): SettingsObject[] {
     const signatures = this.#checker.getSignaturesOfType(this.#typeOf(declaration), SignatureKind.Call);
     const parameters = signatures.flatMap((each) => each.getParameters());
-    const types = parameters.flatMap((each) => alternatives(this.#typeOf(each))).filter((each) => this.#isData(each));
+    const accepted = parameters.flatMap((each) => alternatives(this.#typeOf(each)));
+    const types = accepted.filter((each) => this.#isData(each));
+    // An overload can accept more for an option, such as a list of URLs.
+    const overloaded = accepted.flatMap((each) => (each.isIntersectionType() ? this.#properties(each) : []));
+    const widened = (setting: Setting): Setting => {
+      const texts = overloaded.filter(({ name }) => name === setting.name).map((each) => this.#typeText(each));
+      return { ...setting, type: texts.find((text) => text.startsWith(`${setting.type} | `)) ?? setting.type };
+    };
     const named = new Map(types.map((each) => [(each.getAliasSymbol() ?? each.getSymbol()) as Declaration, each]));
     return [...named]
       .map(([symbol, each]) => this.#object(symbol, each, { name: symbol.name, isComplete: false }))
+      .map((object) => ({ ...object, settings: object.settings.map(widened) }))
       .sort((a, b) => a.name.localeCompare(b.name, "en"));
   }
 
