@@ -67,7 +67,8 @@ async function commitPart(requests: Requests, writes: readonly RecordWrite[]): P
   const updates = updatesOf(writes, mark);
   const count = await requests.update(...updates).catch(async (error) => {
     if (error.applied !== 0 || updates.length === writes.length) throw error;
-    // The server does not count what a failed update of several documents has changed.
+    // The server does not count what a failed update of several documents has changed. This count is an upper bound,
+    // because it includes the writes that would have been fenced.
     const match = { $or: updates.map(({ q }) => q) };
     const unchanged = await requests.aggregate([{ $match: match }, { $project: { _id: 1 } }]);
     throw Object.assign(error, { applied: writes.length - unchanged.length });

@@ -8,7 +8,7 @@
  * If `claim` or `commit` has changed nothing because of some of its records, only their actors need fail. Its error then has
  * `locked`, the ids that something else keeps locked; or `isRejected: true`, and the request is repeated in parts.
  * If it has certainly changed nothing because the database takes no writes, as with a full disk, its error has
- * `isReadOnly: true`. Running keys then stay readable.
+ * `isReadOnly: true`. Running keys then stay readable. A claim that has only raised versions counts as without a change.
  *
  * A `read` with `acceptsReplica` should work while the database is read-only.
  *
