@@ -28,6 +28,8 @@ export interface HostedType extends AlarmedType {
 export interface HostedShard extends AlarmedShard {
   readonly runs: boolean;
   /** @internal */
+  readonly keepsSingleton?: boolean;
+  /** @internal */
   readonly inheritance?: { readonly needsLock: boolean } | undefined;
   readonly residents: ReadonlyMap<string, HostedActor>;
 }

@@ -29,6 +29,11 @@ export class TypeLocks implements LockOwner {
     return this.#group.type.storage?.host?.();
   }
 
+  /** @internal */
+  get needsTenure(): boolean {
+    return this.#group.slots[0]?.keepsSingleton === true;
+  }
+
   demand(shard: number): "call" | "start" | "alarm" {
     if (this.#group.type.single !== undefined) return "start";
     const activations = [...(this.#group.slots[shard]?.residents ?? [])];

@@ -275,9 +275,9 @@ export class TypeStorage implements StoredType {
   }
 }
 
-/** A node keeps the lock of a shard only while it runs the shard, or is about to inherit it. */
+/** A node keeps the lock of a shard only while it runs the shard, restarts its singleton, or is about to inherit it. */
 function needsLock(shard: HostedShard | undefined): boolean {
-  return shard?.runs === true || shard?.inheritance?.needsLock === true;
+  return shard?.runs === true || shard?.keepsSingleton === true || shard?.inheritance?.needsLock === true;
 }
 
 /** The collection of a type, without the system. */

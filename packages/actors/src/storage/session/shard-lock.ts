@@ -39,6 +39,8 @@ export interface LockOwner {
   haltLoads?(): void;
   /** @internal Whether the owner stays on a starved node, because its own work may be the batch. */
   readonly isBusy?: boolean;
+  /** @internal Whether its locks have to stay valid even while no actor uses them. */
+  readonly needsTenure?: boolean;
 }
 
 /** A node of another cluster holds the shard, and goes on renewing its tenure. */

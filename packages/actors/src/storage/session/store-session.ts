@@ -109,7 +109,9 @@ export class StoreSession {
       records,
       key: self.id + this.#suffix,
       isNeeded: () =>
-        this.holds.users > 0 || this.aside.size > 0 || (this.tenure.isUnavailable && this.tenants.size > 0),
+        this.holds.users > 0 ||
+        this.aside.size > 0 ||
+        [...this.tenants].some(({ needsTenure }) => needsTenure || this.tenure.isUnavailable),
       onEnd: (isLost) => {
         const why =
           "this node did not renew its locks in the store in time, so its stored actors restart. Look for a pause";
