@@ -7,6 +7,10 @@ export type Chain = readonly (readonly [id: string, title: string])[];
 
 const DEADLOCK = "These calls wait for each other:";
 const NESTED = "The timeout is that of the last call in this chain:";
+const OWN_TIMEOUT = "A call does not inherit the timeout of an outer call.";
+/** A shard that has paused for good lets in no call of a node that stays. Decision 0052 gives the reason. */
+const CALL_BACK =
+  "If the node of the actor that is called back is leaving, that call may wait for the actor's move, which waits for the first call. Then no timeout is long enough: pass the data as an argument instead of calling back.";
 /** A longer message gets no further calls, in characters. */
 const MAX_MESSAGE = 4_000;
 
@@ -18,12 +22,20 @@ function isDeadlock(chain: Chain): boolean {
   return new Set(chain.map(([id]) => id)).size < chain.length;
 }
 
+/** Whether the last of these calls goes to the actor of an earlier one. */
+function callsBack(titles: readonly string[]): boolean {
+  const actors = titles.map((title) => title.slice(0, title.lastIndexOf(".")));
+  return actors.indexOf(actors.at(-1) as string) < actors.length - 1;
+}
+
 export function describeChain(chain: Chain): string {
-  const calls = chain.map(([, title]) => title).join(" → ");
+  const titles = chain.map(([, title]) => title);
+  const calls = titles.join(" → ");
   if (!isDeadlock(chain)) {
     const hooks =
       "If its actor calls back from onStart, onActivate or onAlarm, that is a deadlock: do not await the call there";
-    return `Each of these calls waits for the next: ${calls}. Find out why the last call is slow. ${hooks}. Otherwise give each call a longer timeoutMs.`;
+    const causes = callsBack(titles) ? `${hooks}. ${CALL_BACK}` : `${hooks}.`;
+    return `Each of these calls waits for the next: ${calls}. Find out why the last call is slow. ${causes} Otherwise give each call a longer timeoutMs.`;
   }
   const remedy = "Pass the data as an argument instead of calling back, do not await one of the calls";
   return `${DEADLOCK} ${calls}. An actor handles one call at a time. ${remedy}, or make the actor that is called back reentrant.`;
@@ -45,9 +57,16 @@ export function withOuterCall(thrown: unknown, actor: string, method: string): u
 function extended(error: ActorError, outer: string): string {
   const { actor, code, message, method } = error;
   if (error instanceof Refusal || message.length > MAX_MESSAGE || message.includes(DEADLOCK)) return message;
-  if (message.includes(NESTED)) return message.replace(NESTED, () => `${NESTED} ${outer} →`);
+  if (message.includes(NESTED)) return withCallBack(message.replace(NESTED, () => `${NESTED} ${outer} →`));
   if (code !== "TIMED_OUT" || actor === undefined || method === undefined) return message;
   const inner = linkTitle(actor.slice(actor.lastIndexOf("/") + 1), method);
   const remedy = `If it needs more time, use withOptions(reference, { timeoutMs }) in ${outer}, or raise settings.actors.callTimeoutMs`;
-  return `${message} ${NESTED} ${outer} → ${inner}. A call does not inherit the timeout of an outer call. ${remedy}.`;
+  return withCallBack(`${message} ${NESTED} ${outer} → ${inner}. ${OWN_TIMEOUT} ${remedy}.`);
+}
+
+/** Adds {@link CALL_BACK} to the message of a nested timeout, once its chain shows a call back. */
+function withCallBack(message: string): string {
+  const calls = message.slice(message.indexOf(NESTED) + NESTED.length, message.indexOf(`. ${OWN_TIMEOUT}`));
+  if (message.includes(CALL_BACK) || !callsBack(calls.trim().split(" → "))) return message;
+  return message.replace(OWN_TIMEOUT, `${CALL_BACK} ${OWN_TIMEOUT}`);
 }

@@ -1,7 +1,10 @@
 import { withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
+import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
+import { leaveWithin } from "../../../../cluster/test/sides/leave-within.js";
 import { diagnosedWorld, LAYOUTS } from "../../support/diagnosed-world.js";
+import { Box, StoredWorld } from "../../support/stored-world.js";
 
 const TITLES = [
   ["actor", "a.run()"],
@@ -77,3 +80,24 @@ it("a node stops following the calls of a busy class, and follows them again aft
     await world.clock.advance(1_000);
   }
 });
+
+it.for([
+  ["outer", 5_000],
+  ["inner", 1_000],
+] as const)(
+  "the %s timeout of a call back to a leaving node says that more time does not help",
+  async ([, timeoutMs]) => {
+    await using world = new StoredWorld({ reentrant: true });
+    const [staying, leaving] = [await world.add(), await world.add()];
+    entities(staying.system).host("other", { actor: Box, store: world.storeOf(staying.system) }, world);
+    const other = entities(leaving.system).proxy("other", Box).get("bob");
+    const ada = staying.boxes.get("ada");
+    const callBack = () => sleep(world.clock, 2_500).then(() => withOptions(ada, { timeoutMs }).add());
+    const failure = world.call(ada, () => world.call(other, callBack)).catch(String);
+    await world.clock.advance(1_000);
+    await world.clock.settle(leaveWithin(leaving.system, 5_000));
+    expect(await failure).toMatch(
+      /"ada"\.run\(\) → other "bob"\.run\(\) → box "ada"\.add\(\)\. .*no timeout is long enough/,
+    );
+  },
+);

@@ -78,8 +78,8 @@ describe("a singleton that waits for its restart does not keep its lock", () => 
   });
 
   it("from a larger cluster", async () => {
-    await using world = worldWith(1_000);
-    const small = await world.start({ configure: (settings) => void (settings.singletons.restartDelayMs = PAUSE_MS) });
+    await using world = worldWith(PAUSE_MS);
+    const small = await world.start();
     const large = [await world.start(), await world.start()] as const;
     await world.join([large[1]], large[0]);
     await world.run(hostOne(world, { system: small }), stop(world));
