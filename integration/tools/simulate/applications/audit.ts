@@ -80,7 +80,8 @@ export class Audit {
     const keys = chainOf(call).map(({ key, type }) => `${type} ${key}`);
     const failure = `A call to ${keys.join(", then ")} failed at ${Math.round(this.now)} ms. ${message}`;
     this.#world.tell(failure);
-    this.#failures.push({ call, message: failure });
+    if (!(message.includes("did not respond") && this.#callsBackToLeavingNode(call)))
+      this.#failures.push({ call, message: failure });
   }
 
   /** @param withinMs infinite for `system.shutdown()` */
@@ -110,6 +111,13 @@ export class Audit {
     const failures = this.#failures.filter(({ call }) => !chainOf(call).some(isStuck));
     const [first] = failures;
     if (first !== undefined) this.#world.violate(RULES.noFailure, `${failures.length} in all. ${first.message}`);
+  }
+
+  /** Whether a room on a leaving node waits for a call back from a node that stays. Decision 0052 names this price. */
+  #callsBackToLeavingNode(call: Call): boolean {
+    const [first, middle, last] = chainOf(call).map(({ key, type }) => type === "room" && this.#rooms.get(key));
+    if (!first || !middle || last !== first) return false;
+    return first.working > 0 && this.#leaves.has(first.host) && !this.#leaves.has(middle.host);
   }
 
   #lost({ host, key, workedUntil, working }: RoomInstance): void {

@@ -4,5 +4,6 @@ export const APPLICATION_RULES = Object.freeze({
   rightState: "state: no state is wrong or stale, and no stored count goes back",
   countsLoss: "state: terminated.lostStates counts each lost state",
   withinGrace: "waits: a leave ends within its grace period",
-  noFailure: "calls: only calls that depend on the shard of a hanging or lost key fail",
+  noFailure:
+    "calls: only calls that depend on the shard of a hanging or lost key, or call back to a leaving node, fail",
 });
