@@ -66,15 +66,14 @@ describe.for([
 describe("a singleton that waits for its restart does not keep its lock", () => {
   const PAUSE_MS = 25_000;
 
-  it("from the next owner, when its node leaves", async () => {
+  it("from a node that is chosen meanwhile", async () => {
     await using world = worldWith(PAUSE_MS);
-    const [first, second] = [await world.add(), await world.add()];
-    const [one, other] = [hostOne(world, first), hostOne(world, second)];
-    await world.run(one, stop(world));
+    const [oldest, newest] = [await world.add(), await world.add()];
+    await world.run(hostOne(world, newest), stop(world));
     const starts = watchStarts(world);
-    await world.clock.settle(first.system.shutdown());
-    await world.clock.advance(500);
-    expect([starts, await world.outcome(other.add())]).toEqual([["10.0.0.2"], 1]);
+    hostOne(world, oldest);
+    await world.clock.advance(1_000);
+    expect(starts).toEqual(["10.0.0.1"]);
   });
 
   it("from a larger cluster", async () => {
@@ -87,12 +86,12 @@ describe("a singleton that waits for its restart does not keep its lock", () => 
     expect(await world.outcome(other.add())).toBe(1);
   });
 
-  it("from the side that continues, although that side is smaller", async () => {
+  it("while its node is suspended, because the side that continues may be smaller", async () => {
     await using world = worldWith(PAUSE_MS, keepOldest({ downIfAlone: false }));
     const nodes = [await world.add(), await world.add(), await world.add()] as const;
     await world.run(hostOne(world, nodes[1]), stop(world));
     world.network.partition(hostsOf(nodes.slice(0, 1)), hostsOf(nodes.slice(1)));
-    await world.clock.advance(8_000);
+    await world.clock.advance(6_000);
     expect(nodes[1].system.cluster.explain().actors?.storage?.stores[0]?.tenure).toBe("none");
   });
 });
