@@ -10,7 +10,7 @@ const NESTED = "The timeout is that of the last call in this chain:";
 const OWN_TIMEOUT = "A call does not inherit the timeout of an outer call.";
 /** A shard that has paused for good lets in no call of a node that stays. Decision 0052 gives the reason. */
 const CALL_BACK =
-  "If the node of the actor that is called back is leaving, that call may wait for the actor's move, which waits for the first call. Then no timeout is long enough: pass the data as an argument instead of calling back.";
+  "If the call back goes to a singleton or an entity whose node is leaving, it may wait for that actor's move, which waits for the first call. Then no timeout is long enough: pass the data as an argument instead of calling back.";
 /** A longer message gets no further calls, in characters. */
 const MAX_MESSAGE = 4_000;
 
