@@ -35,8 +35,6 @@ export class OwnershipMachine {
   fence: number | undefined;
   /** When {@link wake} is due. */
   nextAt = Number.POSITIVE_INFINITY;
-  /** @internal Whether the last instance has ended by itself, and no other node has been chosen or granted since. */
-  isRestarting = false;
   readonly #context: OwnershipMachineContext;
   readonly #generations: Generations;
   #chosen: string | undefined;
@@ -196,8 +194,7 @@ export class OwnershipMachine {
       this.#context.start();
       return;
     }
-    this.isRestarting = this.phase !== "stopping";
-    if (this.isRestarting) this.#notBefore = now + this.#context.restartMs;
+    if (this.phase !== "stopping") this.#notBefore = now + this.#context.restartMs;
     this.phase = "idle";
     this.#grantPending();
     this.proceed(now);
@@ -231,7 +228,6 @@ export class OwnershipMachine {
   /** Claims, starts or stops the instance, as far as the present state allows. An early call is harmless. */
   proceed(now: number): void {
     if (this.#chosen !== this.#context.selfId) {
-      this.isRestarting = false;
       if (this.phase === "claiming") this.#abandon();
       else if (this.phase === "active" && !this.#isPinned && this.#isAwaited()) this.#stop();
       return;
@@ -507,7 +503,6 @@ export class OwnershipMachine {
     const holds = states.generation(name);
     const floor = this.#generations.floorForOthers();
     const moves = states.moves(name);
-    this.isRestarting = false;
     this.#context.send(nodeId, { kind: "grant", claim, generation: this.generation, holds, moves, floor });
   }
 

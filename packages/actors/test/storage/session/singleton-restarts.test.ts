@@ -1,7 +1,8 @@
 import { AsyncResource } from "node:async_hooks";
 import { keepOldest } from "@rollcall/cluster";
+import type { ActorRef, KeyedActorContext } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
-import { Box, hostsOf, type Script, type StoredNode, StoredWorld } from "../../support/stored-world.js";
+import { addMany, Box, hostsOf, type Script, type StoredNode, StoredWorld } from "../../support/stored-world.js";
 
 const outside = AsyncResource.bind((work: () => unknown) => work());
 
@@ -48,8 +49,9 @@ describe.for([
 ])("in a cluster of $size, beside a second cluster of 1", (setup) => {
   it.for(Object.entries(ENDINGS))("a singleton that %s restarts in its own cluster", async ([, ending]) => {
     await using world = worldWith(setup.restartDelayMs);
-    const one = hostOne(world, await world.add());
-    if (setup.size > 1) hostOne(world, await world.add());
+    // Nodes that begin to host together all claim the singleton, and the owner grants these old claims when it restarts.
+    const one = (await addMany(world, setup.size)).map((node) => hostOne(world, node))[0] as ActorRef<Box>;
+    await world.clock.advance(10_000);
     await world.outcome(one.add());
     hostOne(world, { system: await world.start() });
     const starts = watchStarts(world);
@@ -74,6 +76,20 @@ describe("a singleton that waits for its restart does not keep its lock", () => 
     hostOne(world, oldest);
     await world.clock.advance(1_000);
     expect(starts).toEqual(["10.0.0.1"]);
+  });
+
+  it.for([
+    ["throws", () => Promise.reject(new Error("the broker is away"))],
+    ["stops it", (context: KeyedActorContext) => void context.stop()],
+  ] as const)("from an equal cluster, if its next onActivate %s", async ([, fail]) => {
+    await using world = worldWith(1_000);
+    const one = hostOne(world, await world.add());
+    await world.outcome(one.add());
+    const other = hostOne(world, { system: await world.start() });
+    world.onActivate = (_, context) => (context.id.node.host === "10.0.0.1" ? fail(context) : undefined);
+    await world.run(one, stop(world));
+    await world.clock.advance(10_000);
+    expect(await world.outcome(other.add())).toBe(2);
   });
 
   it("from a larger cluster", async () => {
