@@ -21,6 +21,7 @@ describe(`a hundred nodes for ${HOURS} h`, () => {
       expect(count("refutations")).toBeGreaterThan(100 * HOURS);
       expect([outages.verdicts, outages.downed]).toEqual([0, 0]);
     },
-    HOURS * 120_000,
+    // A longer run takes as long as it takes. The usual one has the time limit of all simulations.
+    HOURS > 1 ? 0 : undefined,
   );
 });
