@@ -11,9 +11,11 @@ function contextWith(...types: WireType[]): WireContext {
 }
 
 /** A writer, and the reader of another node that learns its shapes. */
-export function wire(options: { types?: WireType[]; typesThere?: WireType[]; maxDepth?: number } = {}) {
+export function wire(
+  options: { types?: WireType[]; typesThere?: WireType[]; maxDepth?: number; maxShapeBytes?: number } = {},
+) {
   const { types = [], typesThere = types, maxDepth = 256 } = options;
-  const writer = new ValueWriter(contextWith(...types), 1_000_000);
+  const writer = new ValueWriter(contextWith(...types), 1_000_000, options.maxShapeBytes);
   const reader = new ValueReader(contextWith(...typesThere), maxDepth);
   return {
     writer,

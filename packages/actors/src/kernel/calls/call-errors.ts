@@ -15,6 +15,7 @@ import {
   unwritten,
 } from "../errors/actor-error.js";
 import { callTitle, titleAt } from "../errors/actor-title.js";
+import { badInput, isBadInput } from "../errors/bad-input.js";
 import type { Unreadable } from "../values/value-codec.js";
 import { plainFields } from "./error-fields.js";
 
@@ -68,7 +69,8 @@ export function unknownActor({ method, to }: CallDetails): ActorError {
 export function unsent(error: unknown, { method, to }: CallDetails): unknown {
   if (!isActorError(error)) return error;
   const message = `${method} of ${titleAt(to)} was not called. ${error.message}`;
-  return notBegun(new ActorError(error.code, message, { actor: to.toString(), method, cause: error.cause }));
+  const named = new ActorError(error.code, message, { actor: to.toString(), method, cause: error.cause });
+  return notBegun(isBadInput(error) ? badInput(named) : named);
 }
 
 export function unsentResult(error: unknown, method: string): ActorError {
@@ -116,7 +118,9 @@ function withFields(described: unknown[], more: () => unknown[]): unknown[] {
 
 /** Undefined for the classes of JavaScript and Rollcall. */
 function remedyFor(thrown: unknown): string | undefined {
-  const name: unknown = thrown instanceof Error && !isActorError(thrown) ? thrown.constructor.name : undefined;
+  if (!(thrown instanceof Error) || isActorError(thrown)) return undefined;
+  // The error itself may have a field called `constructor`.
+  const name: unknown = Object.getPrototypeOf(thrown).constructor.name;
   if (typeof name !== "string" || name === "" || name.length > MAX_NAME || name in globalThis) return undefined;
   return `to catch it as ${name}, add errorType(${name}) to settings.actors.types on all nodes`;
 }

@@ -27,8 +27,7 @@ export function plainFields(error: object): Record<string, unknown> {
 
 /** Negative if the value is too large, too deep, or not plain data. */
 function roomAfter(value: unknown, room: number, levels: number): number {
-  if (typeof value === "string")
-    return value.length <= room && !/\p{Surrogate}/u.test(value) ? room - value.length : -1;
+  if (typeof value === "string") return room - value.length;
   if (typeof value === "function" || typeof value === "symbol") return -1;
   let left = room - MIN_SIZE;
   if (typeof value !== "object" || value === null || value instanceof Date) return left;

@@ -46,8 +46,9 @@ export interface RemoteFailure {
   /** The `code` of the error, if it is a string or a number: `ECONNREFUSED`, `404`. */
   readonly code?: string | number | undefined;
   /**
-   * The own fields of the error that are plain data, such as `status`, up to 16 kB in all. Missing if there are none, or
-   * if the other node runs an older release.
+   * The own fields of the error that are plain data, such as `status`, up to 16 kB in all. A field is left out if it
+   * has more than four levels of arrays and objects, or a key called `__proto__`. Missing if there are none, or if the
+   * other node runs an older release.
    */
   readonly fields?: Readonly<Record<string, unknown>> | undefined;
 }

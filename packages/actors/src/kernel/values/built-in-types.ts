@@ -115,7 +115,7 @@ function copyOfError(error: Error & { readonly errors?: unknown }): Error {
   return Object.defineProperty(copy, "name", { value: name });
 }
 
-function toError({ errors, message, name, ...options }: AggregateError): Error {
+export function toError({ errors, message, name, ...options }: AggregateError): Error {
   const error =
     errors === undefined
       ? new (ERRORS.get(name) ?? Error)(message, options)

@@ -2,13 +2,14 @@ import { describeThrown } from "@rollcall/core";
 import { isActorRef, POOL_SHAPE, UNSENDABLE_POOL } from "../definition/reference.js";
 import type { WireTypes } from "../definition/wire-types.js";
 import { builtInTypeOf } from "./built-in-types.js";
-import { isBinary, sendable } from "./special-values.js";
+import { hasToJson, isBinary, sendable } from "./special-values.js";
 
 /** Maximum depth at which any node decodes a value, whatever its settings. */
-const MAX_DEPTH = 2_000;
+export const MAX_DEPTH = 2_000;
 /** Maximum length of the path in a message, in characters. */
 const MAX_PATH = 200;
-const TOO_DEEP = "it is nested too deeply";
+export const TOO_DEEP = "it is nested too deeply";
+export const PROTO_KEY = "an object has a key called __proto__";
 
 type Obstacle = readonly [path: string, why: string];
 
@@ -16,7 +17,7 @@ type Obstacle = readonly [path: string, why: string];
  * Why a value cannot be sent, with the path: `[0].user.save: a function cannot be sent`. Undefined if it can be sent.
  * Slower than encoding, so a call uses it only after that has failed.
  */
-export function findObstacle(whole: unknown, types: WireTypes): string | undefined {
+export function findObstacle(whole: unknown, types: WireTypes, maxDepth = MAX_DEPTH): string | undefined {
   /** The objects that contain the current one, with their paths. */
   const around = new Map<object, string>();
   const clear = new Set<object>();
@@ -34,7 +35,7 @@ export function findObstacle(whole: unknown, types: WireTypes): string | undefin
       const where = outer === "" ? "the whole value" : outer.replace(/^\./, "");
       return [path, `a cycle cannot be sent; this is ${where} again`];
     }
-    if (depth > MAX_DEPTH) return [path, TOO_DEEP];
+    if (depth > maxDepth) return [path, TOO_DEEP];
     around.set(value, path);
     try {
       return lookInto(value, path, depth + 1);
@@ -88,11 +89,11 @@ function* partsOf(value: object): Generator<readonly [at: string, part: unknown]
       parts.push([step + given.join(""), part]);
     });
     yield* parts;
-  } else if (!isPlain(value) && typeof Reflect.get(value, "toJSON") === "function") {
-    yield ["", (value as { toJSON(): unknown }).toJSON()];
+  } else if (!isPlain(value) && hasToJson(value)) {
+    yield ["", value.toJSON()];
   } else {
     for (const key of Object.keys(value)) {
-      if (key === "__proto__") throw new Error("an object has a key called __proto__");
+      if (key === "__proto__") throw new Error(PROTO_KEY);
       yield [/^[\w$]+$/.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`, fieldOf(value, key)];
     }
   }

@@ -1,7 +1,7 @@
 /// <reference lib="es2024.string" />
 import { isActorRef } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
-import { isBinary, sendable, Tagged } from "./special-values.js";
+import { hasToJson, isBinary, sendable, Tagged } from "./special-values.js";
 
 /** U+FFFD, which UTF-8 has in place of a lone surrogate. */
 const REPLACEMENT = Buffer.from("\ufffd");
@@ -17,44 +17,72 @@ export function hasReplacement(bytes: Buffer, start: number, end: number): boole
   return false;
 }
 
+/** What is sent for a string so that it keeps its lone surrogates: the string itself if it has none. */
+export function exactString(string: string): string | Tagged {
+  return string.isWellFormed() ? string : new Tagged([null, string, Buffer.from(string, "utf16le")]);
+}
+
 /**
  * What is sent for a value so that its strings keep their lone surrogates: the value itself if it has none. The value must
- * be sendable. Keys of objects need no help, because shapes travel as JSON.
+ * be sendable. `ShapeTable` takes care of the keys of objects.
+ *
+ * Each level takes only one frame of the stack, so that no value is too deep for this function alone.
  */
 export function withExactStrings(value: unknown, context: WireContext): unknown {
-  if (typeof value === "string") {
-    return value.isWellFormed() ? value : new Tagged([null, value, Buffer.from(value, "utf16le")]);
+  if (typeof value === "string") return exactString(value);
+  const parted = typeof value === "object" && value !== null ? partsOf(value, context) : undefined;
+  if (parted === undefined) return value;
+  const { parts } = parted;
+  let hasChanged = false;
+  for (let at = 0; at < parts.length; at++) {
+    const exact = withExactStrings(parts[at], context);
+    hasChanged ||= !Object.is(exact, parts[at]);
+    parts[at] = exact;
   }
-  if (typeof value !== "object" || value === null || isActorRef(value) || isBinary(value)) return value;
-  /** The value, or one that is made of the parts if any of them changes. */
-  const of = (parts: readonly unknown[], make: (exact: unknown[]) => unknown) => {
-    const exact = Array.from(parts, (part) => withExactStrings(part, context));
-    return exact.every((part, at) => Object.is(part, parts[at])) ? value : make(exact);
-  };
+  return hasChanged ? parted.make(parts) : value;
+}
+
+interface Parted {
+  /** The values in an object, in a new array. */
+  readonly parts: unknown[];
+  /** Makes what is sent in place of the object. */
+  make(parts: unknown[]): unknown;
+}
+
+const only = (part: unknown): Parted => ({ parts: [part], make: ([exact]) => exact });
+
+/** Undefined if the object contains no strings. */
+function partsOf(value: object, context: WireContext): Parted | undefined {
+  if (isActorRef(value) || isBinary(value)) return undefined;
   const type = context.types.of(value);
-  if (type !== undefined) return of([type.encode(value)], ([wire]) => new Tagged([type.name, wire]));
-  if (Array.isArray(value)) return of(value, (exact) => exact);
+  if (type !== undefined) return { parts: [type.encode(value)], make: ([wire]) => new Tagged([type.name, wire]) };
+  if (Array.isArray(value)) return { parts: Array.from(value), make: (exact) => exact };
   const isPlain = value.constructor === Object;
   const sent = isPlain ? value : sendable(value);
   if (sent !== value) {
     // `sendable` copies each Map, so its result must not return to it.
-    const parts = sent instanceof Map ? [...sent] : undefined;
-    return parts ? of(parts, (exact) => new Map(exact as [unknown, unknown][])) : of([sent], ([exact]) => exact);
+    return sent instanceof Map
+      ? { parts: [...sent], make: (exact) => new Map(exact as [unknown, unknown][]) }
+      : only(sent);
   }
-  if (value instanceof Set) return of([...value], (exact) => new Set(exact));
-  if (value instanceof Error) {
-    const { errors, name } = value as AggregateError;
-    return of([value.message, value.cause, errors], ([message, cause, exact]) =>
+  if (value instanceof Set) return { parts: [...value], make: (exact) => new Set(exact) };
+  if (value instanceof Error) return partsOfError(value);
+  if (value instanceof Date || value instanceof RegExp) return undefined;
+  const json = !isPlain && hasToJson(value) ? value.toJSON() : value;
+  if (json !== value) return only(json);
+  const keys = Object.keys(value);
+  return { parts: Object.values(value), make: (exact) => Object.fromEntries(keys.map((key, at) => [key, exact[at]])) };
+}
+
+function partsOfError(error: Error): Parted {
+  const errors = error instanceof AggregateError ? error.errors : undefined;
+  return {
+    parts: [error.name, error.message, error.cause, errors],
+    make: ([name, message, cause, exact]) =>
       Object.assign(
         errors ? new AggregateError([]) : new Error(),
         { name, message, cause },
         errors && { errors: exact },
       ),
-    );
-  }
-  if (value instanceof Date || value instanceof RegExp) return value;
-  const json: unknown = isPlain ? value : (Object(value).toJSON?.() ?? value);
-  if (json !== value) return of([json], ([exact]) => exact);
-  const keys = Object.keys(value);
-  return of(Object.values(value), (exact) => Object.fromEntries(keys.map((key, at) => [key, exact[at]])));
+  };
 }

@@ -1,10 +1,11 @@
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { type WireContext, WireTypes } from "../definition/wire-types.js";
+import { ActorError } from "../errors/actor-error.js";
 import { checkSize } from "./check-size.js";
-import { findObstacle, isPlainData } from "./find-obstacle.js";
+import { findObstacle, isPlainData, MAX_DEPTH, PROTO_KEY } from "./find-obstacle.js";
 import { warnOfLostClasses } from "./lost-classes.js";
 import { BatchReader, BatchWriter } from "./value-batch.js";
-import { packValue, unpackValue } from "./value-codec.js";
+import { checkDepth, packValue, unpackValue } from "./value-codec.js";
 
 /** Encodes and decodes values with the types and the limits of one node. `ActorServices` describes the public methods. */
 export class NodeCodec {
@@ -35,9 +36,27 @@ export class NodeCodec {
     return isEncoded ? this.wire.types.encoded(unpack) : unpack();
   }
 
-  /** Does not consider the size. */
+  /** Considers the depth, but not the size. */
   isSendable(value: unknown): boolean {
-    return isPlainData(value) || findObstacle(value, this.wire.types) === undefined;
+    const { maxDepth } = this.#settings;
+    return isPlainData(value) || findObstacle(value, this.wire.types, Math.min(maxDepth, MAX_DEPTH)) === undefined;
+  }
+
+  /** Refuses the only key of JSON that cannot be sent, and nothing else. @throws ActorError `NOT_SENDABLE` */
+  checkKeys(value: unknown): void {
+    const obstacle = isPlainData(value) ? undefined : findObstacle(value, this.wire.types);
+    if (obstacle?.endsWith(PROTO_KEY)) throw new ActorError("NOT_SENDABLE", `${obstacle}.`);
+  }
+
+  /**
+   * Like {@link pack}, for the states of many actors. A node that ran out of stack for one state would lose them all.
+   *
+   * @throws Error if they cannot be sent, or are deeper than each node can decode
+   */
+  packStates(states: ReadonlyMap<string, unknown>): Uint8Array {
+    const bytes = this.pack(states);
+    checkDepth(states, MAX_DEPTH);
+    return bytes;
   }
 
   checkSize(value: unknown): void {

@@ -51,7 +51,7 @@ class Branch {
   /** Of the shape that ends here; 0 if there is none. */
   token = 0;
   readonly next = new Map<string, Branch>();
-  /** The last lookup in {@link next}. */
+  /** The last successful lookup in {@link next}. */
   lastKey: string | undefined;
   last: Branch | undefined;
 }
@@ -73,7 +73,6 @@ export class QuickWriter {
       for (const key of keys) {
         const next = branch.next.get(key) ?? new Branch();
         branch.next.set(key, next);
-        branch.lastKey = undefined;
         branch = next;
       }
       branch.token = TOKEN.shape + this.#shapes++;
@@ -118,12 +117,15 @@ export class QuickWriter {
     let at = start + 1;
     for (const key in object) {
       if (branch.lastKey !== key) {
+        const next = branch.next.get(key);
+        // An unknown key is not remembered, because it can have any size.
+        if (next === undefined) return UNFIT;
         branch.lastKey = key;
-        branch.last = branch.next.get(key);
+        branch.last = next;
       }
       // biome-ignore lint/suspicious/noPrototypeBuiltins: V8 removes this check from the loop, but not Object.hasOwn
-      if (branch.last === undefined || !Object.prototype.hasOwnProperty.call(object, key)) return UNFIT;
-      branch = branch.last;
+      if (!Object.prototype.hasOwnProperty.call(object, key)) return UNFIT;
+      branch = branch.last as Branch;
       const field = object[key];
       // V8 does not inline the recursive call.
       if (at > MAX_BYTES) return UNFIT;

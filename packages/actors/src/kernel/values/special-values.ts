@@ -1,8 +1,8 @@
 import { addExtension } from "msgpackr";
 import { CONTEXT } from "../definition/distributed-actor.js";
 import { type AnyActorRef, isActorRef, isShapeKey, shapeOf } from "../definition/reference.js";
-import type { WireContext, WireType } from "../definition/wire-types.js";
-import { BUILT_IN_TYPES } from "./built-in-types.js";
+import { list, type WireContext, type WireType } from "../definition/wire-types.js";
+import { BUILT_IN_TYPES, builtInTypeOf, toError } from "./built-in-types.js";
 
 const { types } = process.getBuiltinModule("node:util");
 
@@ -11,6 +11,8 @@ const REFERENCE_TYPE = 0x52;
 const REGISTERED_TYPE = 0x57;
 /** Extension type of binary data, as in msgpackr. */
 const BINARY_TYPE = 0x74;
+/** Extension type of errors, as in msgpackr. */
+const ERROR_TYPE = 0x65;
 
 /** The context of the value that is being encoded or decoded. Extensions of msgpackr are global to the process. */
 export const current: { context: WireContext | undefined } = { context: undefined };
@@ -42,8 +44,10 @@ addExtension({
     if (typeof value === "function") return false;
     const sent = sendable(value);
     checkClass?.(value);
-    if (sent !== value) replacement = sent;
-    return sent !== value;
+    if (sent === value && !hasDataCalledToJson(value)) return false;
+    // If an extension returns the object itself, msgpackr writes its fields.
+    replacement = sent === value ? (builtInTypeOf(value)?.ofRealm?.(value) ?? value) : sent;
+    return true;
   }),
   write: () => {
     const sent = replacement;
@@ -93,6 +97,16 @@ addExtension({
   },
 });
 
+addExtension({
+  // Replaces the reader of msgpackr, which calls a member of `Object.prototype` for an error with the name of one.
+  type: ERROR_TYPE,
+  read: (data: unknown) => {
+    const [name, message, cause, errors = []] = list(data);
+    const all = name === "AggregateError" ? list(errors) : undefined;
+    return toError({ name, message, cause, errors: all } as AggregateError);
+  },
+} as Parameters<typeof addExtension>[0]);
+
 function pair(data: unknown): [string, unknown] {
   if (Array.isArray(data) && typeof data[0] === "string") return data as [string, unknown];
   throw new Error("a registered type needs a name and a value");
@@ -113,10 +127,20 @@ export function sendable(value: object): unknown {
   if (types.isBoxedPrimitive(value)) return value.valueOf();
   if (CONTEXT in value) throw new Error("an actor cannot be sent; send a reference to it, this.context.ref()");
   if (types.isPromise(value) || hasMethod(value, "then")) throw new Error("a promise cannot be sent; await it first");
-  if (hasMethod(value, "toJSON")) return value;
+  if (hasToJson(value)) return value;
   if (types.isMap(value)) return new Map(value);
   if (hasOnlyHiddenState(value)) throw new Error(`${nameOf(value)} cannot be sent; nothing of it would arrive`);
   return value;
+}
+
+/** Whether an object has the method `toJSON`. A field of that name that is no function is only data. */
+export function hasToJson(value: object): value is { toJSON(): unknown } {
+  return hasMethod(value, "toJSON");
+}
+
+/** msgpackr would call such a field. It looks at each object of a class, and at each with a field `constructor`. */
+function hasDataCalledToJson(value: object): boolean {
+  return "toJSON" in value && !hasToJson(value) && !isBinary(value);
 }
 
 function hasMethod(value: object, name: string): boolean {

@@ -3,8 +3,8 @@ import { isActorRef, shapeOf } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { ActorError } from "../errors/actor-error.js";
 import { BUILT_IN_TYPES, builtInTypeOf, unquoted } from "./built-in-types.js";
-import { findObstacle } from "./find-obstacle.js";
-import { isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
+import { findObstacle, PROTO_KEY } from "./find-obstacle.js";
+import { hasToJson, isBinary, sendable, TYPED_ARRAYS } from "./special-values.js";
 
 const { types } = process.getBuiltinModule("node:util");
 
@@ -63,10 +63,6 @@ function encode(context: WireContext, value: unknown, levels: number): Stored {
   return { $: builtIn.Class.name, ...builtIn.toStored(sent, part) } as Stored;
 }
 
-function hasToJson(value: object): value is { toJSON(): unknown } {
-  return typeof Reflect.get(value, "toJSON") === "function";
-}
-
 function tagged(type: string, value: Stored): Stored {
   return { $: type, value };
 }
@@ -74,7 +70,7 @@ function tagged(type: string, value: Stored): Stored {
 function encodeFields(value: Fields, part: (value: unknown) => Stored): Stored {
   const fields: Record<string, Stored> = {};
   for (const key of Object.keys(value)) {
-    if (key === "__proto__") throw new Error("an object has a key called __proto__");
+    if (key === "__proto__") throw new Error(PROTO_KEY);
     fields[key] = part(value[key]);
   }
   return Object.hasOwn(fields, "$") ? tagged("Object", fields) : fields;

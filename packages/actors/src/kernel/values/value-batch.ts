@@ -1,3 +1,4 @@
+/// <reference lib="es2024.string" />
 import type { WireContext } from "../definition/wire-types.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { QuickReader, UNREAD } from "./quick-reader.js";
@@ -11,7 +12,7 @@ const VALUES = 1;
 const HEADER_BYTES = 5;
 /** Maximum size of a message with several values, in bytes. Older nodes refuse larger messages. */
 const MAX_SHARED_BYTES = 1024 * 1024;
-/** Beyond this size of their keys, in bytes, the writer begins with new ones. */
+/** Beyond this size of their keys, in bytes, the writer and the reader forget them after their batch. */
 const MAX_KEY_BYTES = 4_096;
 const NO_KEYS = Buffer.from("[]");
 /** Size of the length before a text, and at most before another value. */
@@ -61,7 +62,8 @@ export class BatchWriter {
    * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`
    */
   add(value: unknown): boolean {
-    if (typeof value === "string") return this.#writer.length === 0 && this.#addText(value);
+    // Texts travel as UTF-8, which has no lone surrogates.
+    if (typeof value === "string" && value.isWellFormed()) return this.#writer.length === 0 && this.#addText(value);
     return this.#texts.length === 0 && (this.#addQuickly(value) || this.#addValue(value));
   }
 
@@ -82,8 +84,15 @@ export class BatchWriter {
     writer.reserve(this.#keys.length);
     writer.length += this.#keys.copy(writer.bytes, at);
     writer.bytes.writeUInt32BE(at, 1);
-    if (this.#keys.length > MAX_KEY_BYTES) this.#values = undefined;
+    if (this.#keys.length > MAX_KEY_BYTES) this.#forgetKeys();
     return writer.take();
+  }
+
+  #forgetKeys(): void {
+    this.#values = undefined;
+    this.#quick = undefined;
+    this.#shapes = [];
+    this.#keys = NO_KEYS;
   }
 
   /** The lengths, in code units, and all texts as one. */
@@ -133,10 +142,9 @@ export class BatchWriter {
     const isFresh = this.#values === undefined;
     if (this.#values === undefined) {
       if (writer.length > 0) return false;
+      this.#forgetKeys();
       this.#values = new ValueWriter(this.#context, this.#maxMessageBytes);
       this.#quick = new QuickWriter();
-      this.#shapes = [];
-      this.#keys = NO_KEYS;
     }
     const values = this.#values;
     // If the value is not added, the encoder may know keys that the batch lacks, and must not be used again.
@@ -192,15 +200,7 @@ export class BatchReader {
   #read(reader: ByteReader, end: number): unknown[] {
     const { bytes } = reader;
     const keys = bytes.subarray(end);
-    if (!keys.equals(this.#keys)) {
-      const shapes = JSON.parse(keys.toString());
-      const learned = new ValueReader(this.#context, this.#maxDepth);
-      learned.learn(shapes);
-      this.#values = learned;
-      this.#quick = new QuickReader(this.#maxDepth);
-      this.#quick.learn(shapes);
-      this.#keys = Buffer.from(keys);
-    }
+    if (!keys.equals(this.#keys)) this.#learn(Buffer.from(keys));
     const values: unknown[] = [];
     while (reader.at < end) {
       const next = reader.block();
@@ -210,7 +210,18 @@ export class BatchReader {
       reader.at = next;
     }
     this.#quick.release();
+    if (keys.length > MAX_KEY_BYTES) this.#learn(NO_KEYS);
     return values;
+  }
+
+  #learn(keys: Buffer<ArrayBuffer>): void {
+    const shapes = JSON.parse(keys.toString());
+    const learned = new ValueReader(this.#context, this.#maxDepth);
+    learned.learn(shapes);
+    this.#values = learned;
+    this.#quick = new QuickReader(this.#maxDepth);
+    this.#quick.learn(shapes);
+    this.#keys = keys;
   }
 
   #value(bytes: Buffer, start: number, end: number): unknown {

@@ -2,16 +2,21 @@ import { describeThrown } from "@rollcall/core";
 import { Packr, Unpackr } from "msgpackr";
 import type { WireContext } from "../definition/wire-types.js";
 import { ActorError, isActorError } from "../errors/actor-error.js";
+import { badInput } from "../errors/bad-input.js";
 import { builtInTypeOf } from "./built-in-types.js";
-import { findObstacle } from "./find-obstacle.js";
+import { findObstacle, PROTO_KEY, TOO_DEEP } from "./find-obstacle.js";
 import { hasReplacement, withExactStrings } from "./lone-surrogates.js";
+import { SHAPES, type Shape, ShapeTable } from "./shape-table.js";
 import { current } from "./special-values.js";
 
 /** Options of msgpackr: reuse one buffer from its start. The caller must copy the result at once. */
 const REUSE_AND_RESET = 512 | 1024;
 
-/** Maximum number of object shapes that the other node learns. Objects of further shapes are sent with their keys. */
-const SHAPES = 1_024;
+/**
+ * Readers accept this many levels beyond `maxDepth`, because Rollcall wraps the values of a program: in a list of
+ * arguments, in a part of a stream, or in a message of topics. What a list or a topic has accepted must reach its readers.
+ */
+export const ENVELOPE_LEVELS = 8;
 
 /** Beyond this size, a value without a limit of its own is searched for cycles. In bytes. */
 const SUSPICIOUS_BYTES = 64 * 1024 * 1024;
@@ -51,8 +56,9 @@ export class ValueWriter {
   readonly #context: WireContext;
   readonly #packed: Packed = { bytes: Buffer.alloc(0), start: 0, end: 0 };
   readonly #maxBytes: number;
-  #shapes: (readonly string[])[] = [];
-  #known = 0;
+  readonly #shapes: ShapeTable;
+  /** How many values are being encoded. A getter of one value can send another. */
+  #packing = 0;
   /** To detect cycles: an object of the current value, the number of objects since, and when to choose another one. */
   #noted: object | undefined;
   #since = 0;
@@ -60,14 +66,20 @@ export class ValueWriter {
   /** The position of the first repeated object in the value, or -1, or {@link NO_CYCLE}. */
   #start = -1;
 
-  /** @param maxBytes maximum size of the new keys in one value */
-  constructor(context: WireContext, maxBytes: number) {
+  /**
+   * @param maxBytes maximum size of the new keys in one value
+   * @param maxShapeBytes maximum size of all shared shapes. A writer that lives long needs one
+   */
+  constructor(context: WireContext, maxBytes: number, maxShapeBytes = Number.POSITIVE_INFINITY) {
     this.#context = context;
     this.#maxBytes = maxBytes;
+    this.#shapes = new ShapeTable(maxShapeBytes);
     this.#packr = new Packr({
-      structures: [],
-      maxSharedStructures: SHAPES,
-      saveStructures: (structures) => this.#learn(structures as string[][]),
+      structures: this.#shapes.structures,
+      // One more than the table allows, because msgpackr asks about a shape only while it has room for it.
+      maxSharedStructures: SHAPES + 1,
+      shouldShareStructure: (keys) => this.#shapes.mayShare(keys),
+      saveStructures: () => this.#keepShapes(),
       moreTypes: true,
       // msgpackr calls this for each object.
       useRecords: ((value: object) => this.#checkForCycle(value)) as never,
@@ -90,7 +102,7 @@ export class ValueWriter {
     current.context = this.#context;
     this.#until = 1;
     try {
-      const bytes = this.#packr.pack(value, REUSE_AND_RESET) as Buffer & { start?: number; end?: number };
+      const bytes = this.#encode(value);
       // With new shapes, the buffer is a part of the one that msgpackr keeps.
       const isLarge = (bytes.start === undefined ? bytes.buffer.byteLength : bytes.length) > KEPT_BYTES;
       if (isLarge) this.#releaseSoon();
@@ -107,6 +119,15 @@ export class ValueWriter {
       current.context = before;
       this.#noted = undefined;
       this.#start = -1;
+    }
+  }
+
+  #encode(value: unknown): Buffer & { start?: number; end?: number } {
+    this.#packing++;
+    try {
+      return this.#packr.pack(value, REUSE_AND_RESET);
+    } finally {
+      if (--this.#packing === 0) this.#shapes.endValue();
     }
   }
 
@@ -146,22 +167,16 @@ export class ValueWriter {
   }
 
   /** The shapes since the last call. Undefined if there are none. */
-  takeShapes(): readonly (readonly string[])[] | undefined {
-    if (this.#shapes.length === 0) return undefined;
-    const shapes = this.#shapes;
-    this.#shapes = [];
-    return shapes;
+  takeShapes(): readonly Shape[] | undefined {
+    return this.#shapes.take();
   }
 
-  #learn(structures: readonly string[][]): void {
-    const fresh = structures.slice(this.#known);
-    if (fresh.some((keys) => keys.includes("__proto__"))) throw new Error("an object has a key called __proto__");
+  #keepShapes(): void {
     let bytes = 0;
-    for (const keys of fresh) for (const key of keys) bytes += Buffer.byteLength(key) + 4;
+    for (const keys of this.#shapes.fresh) bytes += Buffer.byteLength(JSON.stringify(keys));
     // If this throws, msgpackr discards the new shapes.
     if (bytes > this.#maxBytes) throw tooLarge(bytes, this.#maxBytes);
-    this.#known = structures.length;
-    this.#shapes.push(...fresh);
+    this.#shapes.keepFresh();
   }
 }
 
@@ -178,7 +193,7 @@ export class ValueReader {
 
   constructor(context: WireContext, maxDepth: number) {
     this.#context = context;
-    this.#maxDepth = maxDepth;
+    this.#maxDepth = maxDepth + ENVELOPE_LEVELS;
     this.#unpackr = new Unpackr({
       structures: this.#structures,
       moreTypes: true,
@@ -261,7 +276,8 @@ export function copyValue(
 }
 
 export function tooLarge(bytes: number, allowed: number): ActorError {
-  return new ActorError("TOO_LARGE", `It has ${bytes} bytes, and settings.actors.maxMessageBytes allows ${allowed}.`);
+  const message = `It has ${bytes} bytes, and settings.actors.maxMessageBytes allows ${allowed}.`;
+  return badInput(new ActorError("TOO_LARGE", message));
 }
 
 /** @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
@@ -278,13 +294,13 @@ function notSendable(cause: unknown): ActorError {
 }
 
 function refuseProto(): never {
-  throw new Error("an object has a key called __proto__");
+  throw new Error(PROTO_KEY);
 }
 
 /** @throws Error if a value has more levels */
-function checkDepth(value: unknown, levels: number): void {
+export function checkDepth(value: unknown, levels: number): void {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
-  if (levels === 0) throw new Error("it is nested too deeply");
+  if (levels === 0) throw new Error(TOO_DEEP);
   if (Array.isArray(value)) {
     for (const entry of value) checkDepth(entry, levels - 1);
   } else if (Object.getPrototypeOf(value) === Object.prototype) {

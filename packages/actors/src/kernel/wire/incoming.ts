@@ -109,13 +109,14 @@ export class Incoming {
         handler.onCall(number, actor, method, args, bytes, context);
         break;
       }
-      case RECORD.context: {
+      case RECORD.context:
+      case RECORD.exactContext: {
         const end = reader.block();
         const { at, bytes } = reader;
         const name = this.#names[bytes.readUInt16BE(at)];
         if (name === undefined || at + 2 > end) throw new Error("a context is invalid");
         this.#callContext ??= {};
-        this.#callContext[name] = bytes.toString("utf8", at + 2, end);
+        this.#callContext[name] = bytes.toString(kind === RECORD.context ? "utf8" : "utf16le", at + 2, end);
         this.#callContextBytes += end - at;
         reader.at = end;
         break;

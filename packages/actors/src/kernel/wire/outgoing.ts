@@ -1,3 +1,4 @@
+/// <reference lib="es2024.string" />
 import { nextTick } from "@rollcall/core/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ActorSettings } from "../definition/actor-settings.js";
@@ -6,6 +7,7 @@ import { ActorError, isActorError } from "../errors/actor-error.js";
 import { type CallContext, checkContext, MAX_CONTEXT_TEXTS } from "../interception/call-context.js";
 import { ByteWriter } from "../values/bytes.js";
 import { QuickWriter, writeEncoded } from "../values/quick-writer.js";
+import { CONNECTION_SHAPE_BYTES } from "../values/shape-table.js";
 import { type Packed, packSendable, packValue, tooLarge, ValueWriter } from "../values/value-codec.js";
 import type { Inbox } from "./inbox.js";
 import type { Outbox } from "./outbox.js";
@@ -100,7 +102,7 @@ export class Outgoing {
     this.#largeFrameBytes = Math.min(LARGE_FRAME_BYTES, context.maxFrameBytes / 4);
     this.#maxRecordBytes = Math.min(maxMessageBytes, Math.floor(context.maxFrameBytes / 4));
     this.#wholeBytes = wholeBytes(maxMessageBytes, context.maxFrameBytes);
-    this.#values = new ValueWriter(context.wire, this.#maxRecordBytes);
+    this.#values = this.#newValueWriter();
     this.overflow = new OverflowQueue(maxMessageBytes);
     this.overflowWriter = new OverflowWriter(outbox, listener, {
       overflow: this.overflow,
@@ -292,7 +294,7 @@ export class Outgoing {
     this.#names.clear();
     this.#timeoutMs = undefined;
     if (this.overflow.size === 0) {
-      this.#values = new ValueWriter(this.#context.wire, this.#maxRecordBytes);
+      this.#values = this.#newValueWriter();
       this.#quick = new QuickWriter();
       this.#shapes = [];
     }
@@ -301,6 +303,10 @@ export class Outgoing {
       this.#writeShapes(shapes);
       if (this.#writer.length > this.#largeFrameBytes && this.#outbox.readsParts) this.flush(true);
     }
+  }
+
+  #newValueWriter(): ValueWriter {
+    return new ValueWriter(this.#context.wire, this.#maxRecordBytes, CONNECTION_SHAPE_BYTES);
   }
 
   #namesRunOut(): boolean {
@@ -426,12 +432,17 @@ export class Outgoing {
 
   #contextText(name: string, text: string): void {
     const number = this.#name(name);
-    const bytes = Buffer.byteLength(text);
-    this.#begin(RECORD.context, 2 + bytes);
+    this.#writeContext(RECORD.context, number, text, "utf8");
+    if (!text.isWellFormed()) this.#writeContext(RECORD.exactContext, number, text, "utf16le");
+  }
+
+  #writeContext(kind: number, name: number, text: string, encoding: BufferEncoding): void {
+    const bytes = Buffer.byteLength(text, encoding);
+    this.#begin(kind, 2 + bytes);
     const writer = this.#writer;
     writer.reserve(2 + bytes);
-    writer.length = writer.bytes.writeUInt16BE(number, writer.length);
-    writer.length += writer.bytes.write(text, writer.length);
+    writer.length = writer.bytes.writeUInt16BE(name, writer.length);
+    writer.length += writer.bytes.write(text, writer.length, encoding);
   }
 
   #name(name: string): number {

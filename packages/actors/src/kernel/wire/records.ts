@@ -34,6 +34,8 @@ export const RECORD = Object.freeze({
   timeout: 39,
   /** The receiver keeps only so many of the first names, in two bytes, and numbers on from there. Older nodes never get it. */
   forget: 40,
+  /** Like `context`, in UTF-16. Follows that record if the text has a lone surrogate. Older nodes skip it, and get U+FFFD. */
+  exactContext: 41,
 });
 
 /** Maximum number of names that a receiver keeps. Before a sender exceeds it, the sender begins a new epoch. */

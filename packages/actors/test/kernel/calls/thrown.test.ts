@@ -87,7 +87,7 @@ describe("errors that methods throw", () => {
     const shop = world.here.resolve(Shop, String(world.there.spawn(Shop)));
     const { remote } = (await world.failure(shop.order("ownClass"))) as ActorError;
     const response = { message: ["注文がありません"], at: new Date(0) };
-    expect(remote?.fields).toEqual({ status: 404, response, last: true });
+    expect(remote?.fields).toEqual({ status: 404, response, half: "\ud83d", last: true });
   });
 
   it("an error whose class only the actor's node has registered keeps its message and its fields", async () => {

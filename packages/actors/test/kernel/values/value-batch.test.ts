@@ -7,12 +7,14 @@ import { QuickReader, UNREAD } from "../../../src/kernel/values/quick-reader.js"
 import { QuickWriter, writeEncoded } from "../../../src/kernel/values/quick-writer.js";
 import { BatchReader, BatchWriter } from "../../../src/kernel/values/value-batch.js";
 import {
+  ENVELOPE_LEVELS,
   packValue,
   Unreadable,
   unpackValue,
   ValueReader,
   ValueWriter,
 } from "../../../src/kernel/values/value-codec.js";
+import { nested } from "../../support/nested.js";
 
 const MIB = 1024 * 1024;
 /** More values than the quick reader leaves to msgpackr before it knows a shape. */
@@ -134,7 +136,7 @@ test("no object of a batch gets a prototype from a key called __proto__", () => 
 });
 
 test("values of a batch that are nested too deeply cannot be read", () => {
-  const values = many(() => ({ a: [{ b: 1 }] }));
+  const values = many(() => nested(ENVELOPE_LEVELS, { a: [{ b: 1 }] }));
   expect(sent(values, 3)).toEqual(values);
   expect(sent(values, 2)).toEqual(many(() => new Unreadable("it is nested too deeply")));
 });

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { Packr } from "msgpackr";
 import { describe, expect, it } from "vitest";
 import { wireType } from "../../../src/kernel/definition/wire-types.js";
+import { ENVELOPE_LEVELS } from "../../../src/kernel/values/value-codec.js";
 import { wire } from "../../support/value-wire.js";
 
 class Money {
@@ -160,8 +161,8 @@ describe("bytes of a malicious program", () => {
       for (let level = 0; level < levels; level++) value = nest(value);
       return value;
     };
-    expect(wire().across(nested(256))).toBeDefined();
-    expect(() => wire().across(nested(257))).toThrow(/nested too deeply/);
+    expect(wire().across(nested(256 + ENVELOPE_LEVELS))).toBeDefined();
+    expect(() => wire().across(nested(257 + ENVELOPE_LEVELS))).toThrow(/nested too deeply/);
     const deep = Buffer.alloc(200_000, 0x91);
     expect(() => read(deep)).toThrow();
   });
