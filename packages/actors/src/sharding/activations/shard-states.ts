@@ -207,7 +207,10 @@ export class ShardStates {
       const state = this.#states.get(type.single.name);
       if (state instanceof Unreadable && "bytes" in state.content) return state.content.bytes;
       if (store !== undefined) return packSingle(services, { [ALARMS]: new Map(), state, [STORE]: store });
-      return packSingle(services, alarms === undefined || this.#losesAlarms() ? state : { [ALARMS]: alarms, state });
+      if (alarms !== undefined && !this.#losesAlarms()) return packSingle(services, { [ALARMS]: alarms, state });
+      // Wrap a state that has this field itself, because a node of an earlier release would take it for the wrapper.
+      const isWrapped = Object.hasOwn(Object(state), ALARMS) && !this.#hasHostWithout("storage");
+      return packSingle(services, isWrapped ? { [ALARMS]: new Map(), state } : state);
     }
     const states = new Map(this.#states);
     for (const [name, state] of states) if (state instanceof Unreadable) states.set(name, sendable(state));
@@ -220,7 +223,7 @@ export class ShardStates {
     // Always send the alarms. An older node passes them on unchanged, like the state of a key that is never called.
     if (alarms !== undefined) states.set(ALARMS, alarms);
     if (store !== undefined) states.set(STORE, store);
-    return services.pack(states);
+    return services.codec.packStates(states);
   }
 
   #hasHostWithout(feature: ProtocolFeature): boolean {
@@ -261,9 +264,10 @@ export class ShardStates {
     return states;
   }
 
+  /** Tries a state as it is sent among others. A lone surrogate in any of them makes the encoder look at all again. */
   #canPack(name: string): boolean {
     try {
-      this.#host.services.pack(sendable(this.#states.get(name)));
+      this.#host.services.codec.packStates(new Map([[name, sendable(this.#states.get(name))]]).set(AGES, "\ud800"));
       return true;
     } catch {
       return false;
@@ -272,7 +276,8 @@ export class ShardStates {
 }
 
 function singleStates(name: string, value: unknown): Map<string, unknown> {
-  if (!Object.hasOwn(Object(value), ALARMS)) return new Map([[name, value]]);
+  // Nodes of earlier releases do not wrap a state that has this field itself. No parsed JSON has a Map there.
+  if (!(Object(value)[ALARMS] instanceof Map)) return new Map([[name, value]]);
   const { state, ...entries } = value as Record<string, unknown>;
   const states = new Map(Object.entries(entries));
   return state === undefined ? states : states.set(name, state);

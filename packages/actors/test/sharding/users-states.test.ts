@@ -1,0 +1,77 @@
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { expect, it } from "vitest";
+import { Simulation } from "../../../testkit/test/support/simulation.js";
+import { nested } from "../support/nested.js";
+
+/** Its state does not come through a call, which could refuse it. */
+class Note extends DistributedActor.with("take", "has") {
+  readonly #states: readonly unknown[];
+  #state: unknown;
+
+  constructor(...args: unknown[]) {
+    super();
+    this.#states = args.at(-1) as unknown[];
+  }
+
+  onActivate(state: unknown): void {
+    this.#state = state;
+  }
+
+  onPassivate(): unknown {
+    return this.#state;
+  }
+
+  take(index: number): void {
+    this.#state = this.#states[index];
+  }
+
+  has(): string | undefined {
+    return JSON.stringify(this.#state);
+  }
+}
+
+it.each([1, { state: "other" }, null])(
+  "a singleton moves with a state whose field $rollcall.alarms is %j",
+  async (field) => {
+    await using world = new Simulation();
+    const [first, second] = await world.form(3);
+    const state = { tea: 2, "$rollcall.alarms": field, "$rollcall.store": "x", state: 1 };
+    await world.clock.settle(first.singleton.host("votes", Note, [state]).take(0));
+    const votes = second.singleton.host("votes", Note, []);
+    await world.clock.advance(3_000);
+    await world.clock.settle(first.shutdown());
+    expect(await world.clock.settle(votes.has())).toBe(JSON.stringify(state));
+  },
+);
+
+/** Works the first time, which is the only time unless a string has a lone surrogate. */
+function readableOnce(): object {
+  let isSealed = false;
+  return {
+    toJSON() {
+      isSealed = !isSealed;
+      if (isSealed) return 1;
+      throw new Error("it was read already");
+    },
+  };
+}
+
+it.each([
+  ["has fields called constructor and toJSON", JSON.parse('{"constructor":1,"toJSON":0}')],
+  ["fails only beside a lone surrogate", readableOnce()],
+  ...[1_990, 2_400, 3_000, 5_000].map((levels): [string, unknown] => [`has ${levels} levels`, nested(levels)]),
+])("a state that %s does not take the other states of its shard along", async (_, odd) => {
+  await using world = new Simulation();
+  const [first, second] = await world.form(3);
+  const states = ["thanks \ud83d", odd];
+  const before = entities(first).host("note", Note, states);
+  // Some of these keys share the shard of the odd one.
+  const keys = Array.from({ length: 3_000 }, (_, at) => `user-${at}`);
+  await world.clock.settle(Promise.all([...keys.map((key) => before.get(key).take(0)), before.get("odd").take(1)]));
+  const after = entities(second).host("note", Note, states);
+  await world.clock.advance(3_000);
+  await world.clock.settle(first.shutdown());
+  const kept = await world.clock.settle(Promise.all(keys.map((key) => after.get(key).has())));
+  expect(new Set(kept)).toEqual(new Set([JSON.stringify(states[0])]));
+});
