@@ -9,6 +9,7 @@ export type { EarlierProtocol } from "./compat/raw-messages.js";
 export { integer, list, text } from "./kernel/definition/wire-types.js";
 export { isExpectedError } from "./kernel/diagnosis/expected-error.js";
 export { entityOf } from "./kernel/errors/actor-title.js";
+export { badInput, invalidInput } from "./kernel/errors/bad-input.js";
 export { isClient, requireServer } from "./kernel/lifecycle/actor-services.js";
 export type { DrainingStreams } from "./kernel/lifecycle/open-streams.js";
 export { afterInterruption } from "./kernel/retries/retry-policy.js";

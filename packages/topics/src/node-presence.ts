@@ -1,14 +1,13 @@
 import { ActorError, type ActorServices, type ExtensionPeer } from "@rollcall/cluster/extension";
-import { integer, list, requireServer, text, Unreadable } from "@rollcall/cluster/internal";
+import { badInput, integer, list, requireServer, text, Unreadable } from "@rollcall/cluster/internal";
 import { DeadlineTimer, describeThrown } from "@rollcall/core";
 import type { TopicState } from "./last-value.js";
 import { type Messages, ownMessage } from "./messages.js";
 import { type NodeTopics, stopped } from "./node-topics.js";
 import { type Entry, type PresenceChange, PresenceTable, type PresenceUpdate } from "./presence-table.js";
 import type { Subscriber } from "./receiver.js";
+import { PRESENCE_PREFIX } from "./topic-options.js";
 
-/** Topics whose names begin so carry presence. */
-const PREFIX = "$presence:";
 /** Time after the last use for which a node still follows the others, in milliseconds. */
 const LINGER_MS = 60_000;
 /** Maximum wait of a read for unreachable members, in milliseconds. By default, a crashed member is down before that. */
@@ -57,7 +56,7 @@ export class NodePresence implements TopicState, Subscriber {
   #isStopped = false;
 
   static of(topics: NodeTopics, name: string): NodePresence {
-    const known = topics.states.get(PREFIX + name);
+    const known = topics.states.get(PRESENCE_PREFIX + name);
     return known instanceof NodePresence ? known : new NodePresence(topics, name);
   }
 
@@ -65,7 +64,7 @@ export class NodePresence implements TopicState, Subscriber {
     const { services } = topics;
     this.#services = services;
     this.#topics = topics;
-    this.#topic = PREFIX + name;
+    this.#topic = PRESENCE_PREFIX + name;
     const envelopeBytes = ENVELOPE_BYTES + Buffer.byteLength(this.#topic);
     this.#maxBytes = services.node.settings.maxMessageBytes - envelopeBytes;
     this.#partBytes = services.wholeBytes - envelopeBytes;
@@ -127,7 +126,7 @@ export class NodePresence implements TopicState, Subscriber {
   async #gather(): Promise<void> {
     const silent = await this.#topics.gather(this.#topic, GATHER_MS);
     if (silent.length > 0) {
-      const what = `The presence ${this.#topic.slice(PREFIX.length)} cannot be read`;
+      const what = `The presence ${this.#topic.slice(PRESENCE_PREFIX.length)} cannot be read`;
       const why = `no entries came from ${silent.join(", ")} within ${GATHER_MS} ms`;
       throw new ActorError("TIMED_OUT", `${what}: ${why}. Try again, or down a member that has crashed.`);
     }
@@ -254,7 +253,7 @@ export class NodePresence implements TopicState, Subscriber {
     const bytes = ENTRY_BYTES + Buffer.byteLength(key) + this.#sizeOf(meta);
     if (bytes <= this.#maxBytes) return bytes;
     const allowed = `settings.actors.maxMessageBytes leaves room for ${this.#maxBytes}`;
-    throw new ActorError("TOO_LARGE", `The entry of ${key} has ${bytes} bytes, and ${allowed}.`);
+    throw badInput(new ActorError("TOO_LARGE", `The entry of ${key} has ${bytes} bytes, and ${allowed}.`));
   }
 
   #sizeOf(meta: unknown): number {

@@ -1,16 +1,15 @@
-/**
- * A pattern is a topic of its own, whose name begins so. A node that publishes a matching message also publishes
- * `[name, value]` there, so order, gaps and confirmations work as for any topic.
- */
-const PREFIX = "$pattern:";
+import { PATTERN_PREFIX } from "./topic-options.js";
 
-/** The topic that carries the messages of all topics whose names begin alike. */
+/**
+ * The topic that carries the messages of all topics whose names begin alike. A node that publishes a matching message
+ * also publishes `[name, value]` there, so order, gaps and confirmations work as for any topic.
+ */
 export function carrierOf(beginning: string): string {
-  return PREFIX + beginning;
+  return PATTERN_PREFIX + beginning;
 }
 
 export function isCarrier(name: string): boolean {
-  return name.startsWith(PREFIX);
+  return name.startsWith(PATTERN_PREFIX);
 }
 
 /** The patterns that any node subscribes to. A match takes one lookup for each different length of them. */
@@ -23,8 +22,8 @@ export class PatternIndex {
   /** Counts the uses of a topic, if it carries a pattern. */
   count(name: string, by: 1 | -1): void {
     if (!isCarrier(name)) return;
-    add(this.#beginnings, name.slice(PREFIX.length), by);
-    add(this.#lengths, name.length - PREFIX.length, by);
+    add(this.#beginnings, name.slice(PATTERN_PREFIX.length), by);
+    add(this.#lengths, name.length - PATTERN_PREFIX.length, by);
     this.isEmpty = this.#beginnings.size === 0;
   }
 

@@ -63,7 +63,8 @@ export class Publisher {
    */
   add(value: unknown, stamp: number, isConfirmed: boolean): Confirmation | undefined {
     if (this.subscribers.size === 0 && this.#first === this.#next) {
-      this.#context.services.checkSize(value);
+      // A last value has to reach the nodes that subscribe later.
+      this.#context.services.checkSize(value, stamp !== 0);
       this.#first = ++this.#next;
       return undefined;
     }

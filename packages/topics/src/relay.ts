@@ -2,6 +2,7 @@ import { ActorError, type ActorServices, type ExtensionContext, type ExtensionPe
 import { list, text } from "@rollcall/cluster/internal";
 import { DeadlineTimer } from "@rollcall/core";
 import { Queue } from "@rollcall/core/internal";
+import { checkTopicName } from "./topic-options.js";
 
 /** Maximum number of requests that wait for a server. */
 const MAX_WAITING = 10_000;
@@ -26,6 +27,8 @@ interface Waiting {
 export function readRelayRequest(wire: unknown): Required<RelayRequest> {
   const [action, name, keepsLast, value] = list(wire);
   if (action !== "publish" && action !== "confirm" && action !== "release") throw new Error("the request is unknown");
+  // Clients of earlier releases accept any name.
+  checkTopicName(text(name));
   return [action, text(name), keepsLast === true, value];
 }
 

@@ -1,4 +1,5 @@
 import { ActorError, type StandardSchema } from "@rollcall/cluster/extension";
+import { invalidInput } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, describeValue, type OptionRule, optionRule } from "@rollcall/core";
 
 export interface TopicOptions<T> {
@@ -28,6 +29,10 @@ export const signalRule: OptionRule = Object.freeze({
   holds: (value: unknown) => typeof Object(value).addEventListener === "function",
 });
 
+/** Patterns and presence travel on topics with these prefixes, so no topic of a program may have one. */
+export const PATTERN_PREFIX = "$pattern:";
+export const PRESENCE_PREFIX = "$presence:";
+
 const MAX_NAME_LENGTH = 200;
 const RULES = Object.freeze({
   keepLast: optionRule.flag,
@@ -40,16 +45,26 @@ const RULES = Object.freeze({
 
 /** @throws ActorError `INVALID_OPTION` */
 export function checkTopic(name: string, options: TopicOptions<never>): void {
-  checkName("topic", name);
+  checkTopicName(name);
   checkOptions("topic()", options, RULES);
+}
+
+/** @throws ActorError `INVALID_OPTION` */
+export function checkTopicName(name: string): void {
+  checkName("topic", name);
+  const prefix = [PATTERN_PREFIX, PRESENCE_PREFIX].find((each) => name.startsWith(each));
+  if (prefix === undefined) return;
+  throw invalidInput(
+    `${describeValue(name)} is not a valid topic: Rollcall uses the prefix ${prefix} for its own topics.`,
+  );
 }
 
 /** @throws ActorError `INVALID_OPTION` */
 export function checkPattern(pattern: string, options: object): void {
   checkName("pattern", pattern);
   if (!pattern.endsWith("*") || looksLikePattern(pattern.slice(0, -1))) {
-    throw invalid(
-      `${JSON.stringify(pattern)} is not a valid pattern: use one * at the end and no other wildcard, as in "orders.*"`,
+    throw invalidInput(
+      `${JSON.stringify(pattern)} is not a valid pattern: use one * at the end and no other wildcard, as in "orders.*".`,
     );
   }
   checkOptions("topicPattern()", options, { schema: RULES.schema });
@@ -58,7 +73,9 @@ export function checkPattern(pattern: string, options: object): void {
 /** @throws ActorError `INVALID_OPTION` */
 export function checkName(what: string, name: unknown): void {
   if (typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH) return;
-  throw invalid(`${JSON.stringify(name)} is not a valid ${what}: use a string of 1 to ${MAX_NAME_LENGTH} characters`);
+  throw invalidInput(
+    `${describeValue(name)} is not a valid ${what}: use a string of 1 to ${MAX_NAME_LENGTH} characters.`,
+  );
 }
 
 /** Whether a name has a wildcard of other systems: `*` anywhere, or `>`, `#` or `+` as a whole segment. */

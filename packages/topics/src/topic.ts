@@ -67,7 +67,8 @@ const PUBLISH_RULES = Object.freeze({ confirmed: optionRule.flag, signal: signal
  * The cost of a subscription does not depend on the number of other topics. Nodes without this package receive nothing
  * and delay nothing.
  *
- * @param name any string of 1 to 200 characters. Use the same name on all nodes
+ * @param name a string of 1 to 200 characters that does not begin with `$pattern:` or `$presence:`. Use the same name on
+ * all nodes
  * @throws ActorError `INVALID_OPTION`
  */
 export function topic<T = unknown>(system: ActorSystem, name: string, options: TopicOptions<T> = {}): ClusterTopic<T> {

@@ -44,6 +44,7 @@ export {
 } from "./definition/distributed-actor.js";
 export { type Behaviour, type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { DurableStorage, FailedSend, ListsAndSends, Sender, StoredList } from "./definition/durable-storage.js";
+export { escapeBytes, isMisspeltEntity, isPlainKey, MAX_KEY_BYTES, unescapeKey } from "./definition/entity-keys.js";
 export {
   ActorId,
   ActorTarget,
@@ -91,7 +92,8 @@ export {
   Refusal,
   unwritten,
 } from "./errors/actor-error.js";
-export { callTitle, entityOf, titleOf, unescapeKey } from "./errors/actor-title.js";
+export { callTitle, entityOf, titleOf } from "./errors/actor-title.js";
+export { badInput, invalidInput, isBadInput } from "./errors/bad-input.js";
 export { rejectWithCaller, withCaller } from "./errors/caller-stack.js";
 export type { ExtensionPort } from "./extensions/extension-messages.js";
 export {

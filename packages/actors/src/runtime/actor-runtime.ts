@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { describeValue, detached } from "@rollcall/core";
 import { callSafely } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import {
@@ -19,7 +19,9 @@ import {
   type Delivery,
   type DrainingStreams,
   Interception,
+  invalidInput,
   isActorName,
+  isMisspeltEntity,
   LocalActors,
   LocalCalls,
   methodTable,
@@ -52,6 +54,9 @@ import {
 import { NodeStorage } from "../storage/index.js";
 import { Drain, finishLastCalls } from "./drain.js";
 import { NodeServices } from "./node-services.js";
+
+/** The names of entities, singletons and shards begin so. An actor with such a name would get their calls. */
+const HOSTED_PREFIXES = ["$entity.", "$singleton.", "$shard."];
 
 /**
  * How long a node waits for a slow member before it offers to host, in milliseconds. A node that does not know the other
@@ -174,6 +179,16 @@ export class ActorRuntime extends ActorServices {
   }
 
   spawn(actor: ActorClass, options: SpawnOptions, args: readonly unknown[]): AnyActorRef {
+    const { name } = options;
+    const prefix = HOSTED_PREFIXES.find((each) => typeof name === "string" && name.startsWith(each));
+    if (prefix === undefined) return this.spawnHosted(actor, options, args);
+    throw invalidInput(
+      `The name of a spawned actor cannot begin with ${prefix}, which Rollcall uses for its own actors.`,
+    );
+  }
+
+  /** @internal */
+  spawnHosted(actor: ActorClass, options: SpawnOptions, args: readonly unknown[]): AnyActorRef {
     if (this.#state !== "running") throw shutDown();
     const { group, name } = detached(() => this.#actors.spawn(actor, options, args));
     const { className, shape } = group.table;
@@ -183,12 +198,10 @@ export class ActorRuntime extends ActorServices {
   /** Does not check whether the actor exists. @throws ActorError `INVALID_ACTOR` or `INVALID_ID` */
   resolve(actor: ActorClass, id: string | { readonly node: UniqueNode; readonly name: string }): AnyActorRef {
     const { className, shape } = methodTable(actor);
-    if (typeof id === "string") {
-      return this.refTo(parseActorId(id, this.self.system, this.node.toNode), shape, className);
-    }
-    if (!isActorName(id?.name)) throw new ActorError("INVALID_ID", `${String(id?.name)} is not the name of an actor.`);
-    if (typeof id.node?.id !== "string") throw new ActorError("INVALID_ID", "The id has no node: pass { node, name }.");
-    return this.refTo(new ActorId(id.node, id.name), shape, className);
+    const actorId = typeof id === "string" ? parseActorId(id, this.self.system, this.node.toNode) : checkedId(id);
+    if (!isMisspeltEntity(actorId.name)) return this.refTo(actorId, shape, className);
+    const advice = "Pass the result of String(reference) unchanged";
+    throw new ActorError("INVALID_ID", `${actorId.name} is not the name of an entity with a valid key. ${advice}.`);
   }
 
   /** A reference with the methods of a shape. @param className the actor's class, if it is known */
@@ -292,7 +305,8 @@ export class ActorRuntime extends ActorServices {
     return this.codec.unpack(bytes);
   }
 
-  checkSize(value: unknown): void {
+  checkSize(value: unknown, isKept = false): void {
+    if (isKept) this.codec.checkKeys(value);
     this.codec.checkSize(value);
   }
 
@@ -420,4 +434,11 @@ export class ActorRuntime extends ActorServices {
 
 function missingContext(): never {
   throw new ActorError("INVALID_OPTION", "An actor runtime belongs to a system. Get it with actorsOf(system).");
+}
+
+function checkedId(id: { readonly node: UniqueNode; readonly name: string }): ActorId {
+  if (!isActorName(id?.name))
+    throw new ActorError("INVALID_ID", `${describeValue(id?.name)} is not the name of an actor.`);
+  if (typeof id.node?.id !== "string") throw new ActorError("INVALID_ID", "The id has no node: pass { node, name }.");
+  return new ActorId(id.node, id.name);
 }

@@ -10,9 +10,10 @@ export type ArgumentsOf<Class> = Class extends new (...args: infer Args) => unkn
 /** Options for `spawn`. */
 export interface SpawnOptions {
   /**
-   * Letters, digits and `_ - . : $`, but no `$` at the beginning. Default: the name of the class and a number.
+   * Letters, digits and `_ - . : $`. Default: the name of the class and a number.
    *
-   * A name has up to 256 characters, and has to be unique on its node.
+   * A name has up to 256 characters, and has to be unique on its node. It cannot begin with `$entity.`, `$singleton.` or
+   * `$shard.`, because calls to entities and singletons go to such names.
    */
   readonly name?: string | undefined;
   /**

@@ -1,6 +1,7 @@
 import { checkOptionNames, describeValue, parseEndpoint } from "@rollcall/core";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../errors/actor-error.js";
+import { invalidInput } from "../errors/bad-input.js";
 import { withCaller } from "../errors/caller-stack.js";
 import type { ActorCall } from "../interception/call-channels.js";
 import type { CallContext } from "../interception/call-context.js";
@@ -352,7 +353,7 @@ export function withOptions<Ref extends AnyActorRef>(ref: Ref, options: CallOpti
   }
   if (idempotencyKey !== undefined && (typeof idempotencyKey !== "string" || idempotencyKey === "")) {
     const message = `idempotencyKey is ${describeValue(idempotencyKey)}; it has to be a string that is not empty.`;
-    throw new ActorError("INVALID_OPTION", message);
+    throw invalidInput(message);
   }
   const target = targetOf(ref);
   // Other options are replaced. Code that only adds a timeout must not make a call count twice.

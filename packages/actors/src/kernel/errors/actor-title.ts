@@ -1,4 +1,5 @@
 /** Entities and singletons have names for the wire. Messages and reports call them as the program does. */
+import { unescapeKey } from "../definition/entity-keys.js";
 
 export interface EntityKey {
   readonly type: string;
@@ -9,19 +10,6 @@ export interface EntityKey {
 export function entityOf(name: string): EntityKey | undefined {
   const [, type, escaped] = /^\$entity\.([\w-]+)\.(.+)$/.exec(name) ?? [];
   return type === undefined ? undefined : { type, key: unescapeKey(escaped as string) };
-}
-
-/** A `$` and two hexadecimal digits stand for a byte of UTF-8. */
-export function unescapeKey(escaped: string): string {
-  if (!escaped.includes("$")) return escaped;
-  const bytes: number[] = [];
-  for (let at = 0; at < escaped.length; at++) {
-    if (escaped[at] === "$") {
-      bytes.push(Number.parseInt(escaped.slice(at + 1, at + 3), 16));
-      at += 2;
-    } else bytes.push(escaped.charCodeAt(at));
-  }
-  return Buffer.from(bytes).toString();
 }
 
 /** `show "premiere"`, `the singleton billing`, or the name of another actor. */

@@ -1,4 +1,4 @@
-import { type Clock, detached, wallTime } from "@rollcall/core";
+import { type Clock, describeValue, detached, wallTime } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
@@ -21,6 +21,7 @@ import { withOuterCall } from "../diagnosis/chain-text.js";
 import { ErrorLog } from "../diagnosis/error-log.js";
 import { ActorError, isStoreRefusal, Refusal } from "../errors/actor-error.js";
 import { entityOf, titleOf } from "../errors/actor-title.js";
+import { invalidInput } from "../errors/bad-input.js";
 import { inScope } from "../interception/output-scope.js";
 import { streamSourceName } from "../interception/stream-names.js";
 import { ActorCell, type CellOwner } from "./actor-cell.js";
@@ -253,7 +254,10 @@ export class LocalActors implements CalledActors, CellOwner {
       if (this.observer !== undefined) cell.group.observeFailure(method, error, this.observer);
       return this.#methodThrew(cell, method, error);
     };
-    const name = streamSourceName(++this.#openedStreams, { actorClass: cell.group.table.className, method });
+    let name: string;
+    // The program may have given an actor such a name.
+    do name = streamSourceName(++this.#openedStreams, { actorClass: cell.group.table.className, method });
+    while (this.#cells.has(name));
     const context = { node: runtime.node, streams: this.streams, actor: cell, method, scope, isNodeStopped, threw };
     // Not `runtime.spawn`, which throws while a leaving node handles its last calls.
     const { group } = detached(() =>
@@ -290,8 +294,7 @@ export class LocalActors implements CalledActors, CellOwner {
       }
     }
     if (!isActorName(given)) {
-      const message = `${JSON.stringify(given)} is not a valid name: use 1 to 256 letters, digits and _ - . : $`;
-      throw new ActorError("INVALID_OPTION", `${message}.`);
+      throw invalidInput(`${describeValue(given)} is not a valid name: use 1 to 256 letters, digits and _ - . : $.`);
     }
     if (this.#cells.has(given)) {
       throw new ActorError("NAME_TAKEN", `An actor named ${given} already runs on this node.`, { actor: given });

@@ -7,6 +7,7 @@ import {
   callsOf,
   type Delivery,
   isInRunOf,
+  isMisspeltEntity,
   methodTable,
   Refusal,
   requireServer,
@@ -311,7 +312,9 @@ export class NodeEntities {
       refsOf: (wanted) => getterFor(known, wanted),
       deliver: (name, call, from) => {
         const shard = group()?.slotOf(name);
-        if (shard === undefined) refuse(name, call);
+        // `resolve` refuses such a name, but not on nodes of earlier releases.
+        if (isMisspeltEntity(name)) call.fail(new Refusal("INVALID_ID", `No key of ${type} has the name ${name}.`));
+        else if (shard === undefined) refuse(name, call);
         else group()?.deliver(shard, name, { call, from });
       },
       hasSlowHooks: () => group()?.hasSlowHooks === true,

@@ -9,6 +9,7 @@ import {
   ActorId,
   type ActorServices,
   type AnyActorRef,
+  invalidInput,
   methodTable,
   requireServer,
   targetOf,
@@ -266,7 +267,7 @@ export class NodeSingletons {
       throw new ActorError("SHUT_DOWN", `The system has shut down, so the singleton ${name} is not available.`);
     if (typeof name !== "string" || !/^[\w$.:-]{1,200}$/.test(name)) {
       const wanted = "use 1 to 200 letters, digits and _ - . : $";
-      throw new ActorError("INVALID_OPTION", `${JSON.stringify(name)} is not a valid name for a singleton: ${wanted}.`);
+      throw invalidInput(`${JSON.stringify(name)} is not a valid name for a singleton: ${wanted}.`);
     }
     const key = instanceKey(name);
     const calls = new MovingCalls(this.#runtime, {

@@ -1,5 +1,5 @@
 import { type Clock, describeValue, wallTime } from "@rollcall/core";
-import { ActorError, type AlarmAttempt, type OutputScope, outputScope } from "../../kernel/index.js";
+import { type ActorError, type AlarmAttempt, invalidInput, type OutputScope, outputScope } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import { BACKGROUND_ALARM } from "../gate/sections.js";
 import { type SetAlarm, setAlarm, taskOfAlarm } from "../gate/stored-state.js";
@@ -174,5 +174,5 @@ function callOnAlarm(actor: AlarmHook, [name, { at, failures: attempt }]: NamedA
 }
 
 function invalid(message: string): ActorError {
-  return new ActorError("INVALID_OPTION", `${message}.`);
+  return invalidInput(`${message}.`);
 }

@@ -1,6 +1,7 @@
 import { type Clock, describeThrown } from "@rollcall/core";
 import {
   ActorError,
+  badInput,
   fromStored,
   Refusal,
   type Stored,
@@ -43,10 +44,8 @@ export function encode(rules: SharedRules, actor: string, what: string, value: u
     });
   }
   if (encoded.bytes <= rules.maxBytes) return encoded;
-  throw rules.tooLarge(
-    actor,
-    `cannot store ${what}: that takes ${encoded.bytes} bytes, and maxStorageBytes allows ${rules.maxBytes}`,
-  );
+  const why = `that takes ${encoded.bytes} bytes, and maxStorageBytes allows ${rules.maxBytes}`;
+  throw badInput(rules.tooLarge(actor, `cannot store ${what}: ${why}`));
 }
 
 /** @throws ActorError `UNDECODABLE` */

@@ -1,5 +1,5 @@
 import { describeValue, wallTime } from "@rollcall/core";
-import { ActorError, type Stored, type StoredList } from "../../kernel/index.js";
+import { type ActorError, invalidInput, type Stored, type StoredList } from "../../kernel/index.js";
 import type { Item } from "../gate/item.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { decode, encode } from "../gate/section-values.js";
@@ -205,5 +205,5 @@ function whole(what: string, value: number): number {
 }
 
 function invalid(what: string, value: unknown, wanted: string): ActorError {
-  return new ActorError("INVALID_OPTION", `${what} is ${describeValue(value)}; it has to be ${wanted}.`);
+  return invalidInput(`${what} is ${describeValue(value)}; it has to be ${wanted}.`);
 }

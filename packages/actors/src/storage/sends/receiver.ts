@@ -2,6 +2,7 @@ import {
   ActorError,
   type HungTasks,
   isActorError,
+  isBadInput,
   isExpectedError,
   type SentCall,
   type Stored,
@@ -136,9 +137,10 @@ function paused(actor: string, method: string, pauseMs: number): ActorError {
 /**
  * Aborts and the errors of Rollcall are no decision of the receiver, also if another actor has passed them on: a queue
  * can empty, a node can come back, and a deploy can bring the method. A schema that refuses arguments is such a
- * decision.
+ * decision, and so is Rollcall's refusal of a name, a key or a value.
  */
 function isOfRuntime(thrown: unknown): boolean {
+  if (isBadInput(thrown)) return false;
   const { code, name } = (isActorError(thrown) && thrown.remote) || Object(thrown);
   return name === "AbortError" || (name === "ActorError" && code !== "REMOTE_ERROR" && code !== "INVALID_ARGUMENTS");
 }

@@ -1,15 +1,11 @@
 import { describeValue } from "@rollcall/core";
 import { lowHashAfter } from "@rollcall/membership/internal";
-import { ActorError, unescapeKey } from "../../../kernel/index.js";
+import { escapeBytes, invalidInput, isPlainKey, MAX_KEY_BYTES, unescapeKey } from "../../../kernel/index.js";
 
 /** Number of shards of each type. Keys are assigned to shards, and shards to nodes. */
 export const SHARDS = 1_024;
 /** Nodes can only share a type if they assign keys to shards, and shards to nodes, in the same way. */
 export const HASH_VERSION = 1;
-
-/** Maximum size of a key in UTF-8, in bytes. */
-const MAX_KEY_BYTES = 1_024;
-const PLAIN = /^[\w.:-]+$/;
 
 /** The actors of a type have names that begin with this. */
 export function prefixOf(type: string): string {
@@ -17,8 +13,7 @@ export function prefixOf(type: string): string {
 }
 
 /**
- * The name of the actor for a key. Names have letters, digits and `_ - : .`; other characters become `$` and the
- * hexadecimal digits of their bytes.
+ * The name of the actor for a key.
  *
  * @throws ActorError `INVALID_OPTION` if the key is no string, empty, too long, or not valid Unicode
  */
@@ -28,13 +23,12 @@ export function nameOf(type: string, key: string): string {
 
 /** The part of {@link nameOf} that follows the prefix. */
 export function escapeKey(type: string, key: string): string {
-  const isPlain = typeof key === "string" && key.length <= MAX_KEY_BYTES && PLAIN.test(key);
-  return isPlain ? key : escaped(checked(type, key));
+  return typeof key === "string" && isPlainKey(key) ? key : escapeBytes(checked(type, key));
 }
 
 function checked(type: string, key: string): string {
   const fail = (why: string) => {
-    throw new ActorError("INVALID_OPTION", `A key of ${type} ${why}.`);
+    throw invalidInput(`A key of ${type} ${why}.`);
   };
   if (typeof key !== "string") fail(`is ${describeValue(key)}; it has to be a string, such as String(id)`);
   if (key === "") fail("is empty");
@@ -65,13 +59,4 @@ export const shardOf: (name: string) => number = shardAfter("");
 export function shardOfWorker(name: string): number {
   const key = name.slice(name.indexOf(".", "$entity.".length) + 1);
   return /^(0|[1-9]\d{0,5})$/.test(key) ? Number(key) % SHARDS : shardOf(key);
-}
-
-function escaped(key: string): string {
-  let text = "";
-  for (const byte of Buffer.from(key)) {
-    const letter = String.fromCharCode(byte);
-    text += /[\w.:-]/.test(letter) ? letter : `$${byte.toString(16).padStart(2, "0")}`;
-  }
-  return text;
 }
