@@ -10,7 +10,7 @@ export { integer, list, text } from "./kernel/definition/wire-types.js";
 export { isExpectedError } from "./kernel/diagnosis/expected-error.js";
 export { entityOf } from "./kernel/errors/actor-title.js";
 export { badInput, invalidInput } from "./kernel/errors/bad-input.js";
-export { isClient, requireServer } from "./kernel/lifecycle/actor-services.js";
+export { isClient, passLocally, requireServer } from "./kernel/lifecycle/actor-services.js";
 export type { DrainingStreams } from "./kernel/lifecycle/open-streams.js";
 export { afterInterruption } from "./kernel/retries/retry-policy.js";
 export { sizeOf } from "./kernel/values/check-size.js";

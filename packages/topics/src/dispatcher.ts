@@ -1,4 +1,5 @@
 import type { ActorServices } from "@rollcall/cluster/extension";
+import { passLocally } from "@rollcall/cluster/internal";
 import type { Confirmation } from "./confirmation.js";
 import type { StampClock } from "./last-value.js";
 import { ownMessage } from "./messages.js";
@@ -86,8 +87,9 @@ export class Dispatcher {
     // Subscribers of this node are last, so that they do not get a value that cannot be sent.
     const added = carriers.map((carrier) => this.#publishers.publish(carrier).add(carried, 0, isConfirmed));
     added.push(this.#add(name, value, receiver, isConfirmed));
+    const { services } = this.#context;
     for (const carrier of carriers) {
-      this.#receivers.get(carrier)?.push(ownMessage(this.#context.services.node.self.id, this.#copy(carried)));
+      this.#receivers.get(carrier)?.push(ownMessage(services.node.self.id, [name, passLocally(services, value)]));
     }
     let here = 0;
     const others = new Set<string>();
@@ -100,19 +102,15 @@ export class Dispatcher {
 
   #add(name: string, value: unknown, receiver: Receiver | undefined, isConfirmed: boolean): Confirmation | undefined {
     const stamp = receiver?.last === undefined ? 0 : Math.max(receiver.last.nextStamp, this.#context.stamps.now());
+    // Copy first, so that other nodes do not get a value that is refused.
+    const copy = receiver && passLocally(this.#context.services, value);
     const confirmation = this.#publishers.publish(name).add(value, stamp, isConfirmed);
     if (receiver !== undefined) {
       const { id } = this.#context.services.node.self;
-      const copy = this.#copy(value);
       receiver.last?.offer({ stamp, from: id, value: copy });
       receiver.push(ownMessage(id, copy));
     }
     return confirmation;
-  }
-
-  #copy(value: unknown): unknown {
-    const { services } = this.#context;
-    return services.node.settings.copyLocalCalls ? services.unpack(services.pack(value)) : value;
   }
 }
 

@@ -48,3 +48,13 @@ it("a later subscriber gets a last value of maxDepth, and a value that it could 
   await world.clock.advance(1_000);
   expect(reader.values).toEqual([nested(256)]);
 });
+
+it("with copyLocalCalls, a value that is too deep is refused with a code, and no node gets it", async () => {
+  await using world = new Simulation();
+  const [a, b] = await world.form(2);
+  const readers = [a, b].map((system) => new Reader(topic(system, "chat").subscribe()));
+  await world.clock.advance(100);
+  await expect(topic(a, "chat").publish(nested(300))).rejects.toMatchObject({ code: "NOT_SENDABLE" });
+  await world.clock.settle(topic(a, "chat").publish("next", { confirmed: true }));
+  expect(readers.map(({ events }) => events.map(({ kind }) => kind))).toEqual([["message"], ["message"]]);
+});

@@ -5,7 +5,7 @@ import { checkSize } from "./check-size.js";
 import { findObstacle, isPlainData, MAX_DEPTH, PROTO_KEY } from "./find-obstacle.js";
 import { warnOfLostClasses } from "./lost-classes.js";
 import { BatchReader, BatchWriter } from "./value-batch.js";
-import { checkDepth, packValue, unpackValue } from "./value-codec.js";
+import { checkDepth, copyValue, ENVELOPE_LEVELS, packValue, unpackValue } from "./value-codec.js";
 
 /** Encodes and decodes values with the types and the limits of one node. `ActorServices` describes the public methods. */
 export class NodeCodec {
@@ -22,8 +22,14 @@ export class NodeCodec {
     return packValue(this.wire, value);
   }
 
+  /** Allows no levels for envelopes, so that a value which this node can unpack is also readable for older nodes. */
   unpack(bytes: Uint8Array): unknown {
-    return unpackValue(this.wire, bytes, this.#settings.maxDepth);
+    return unpackValue(this.wire, bytes, this.#settings.maxDepth - ENVELOPE_LEVELS);
+  }
+
+  /** Copies a value as if it was sent to another node. @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
+  copy(value: unknown): unknown {
+    return copyValue(this.wire, value, this.#settings);
   }
 
   /**
