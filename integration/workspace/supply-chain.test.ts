@@ -1,12 +1,13 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Spec, Validation } from "@cyclonedx/cyclonedx-library";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { billOf } from "../../scripts/lib/bill-of-materials.ts";
+import { BUNDLED } from "../../scripts/lib/dependency-rules.ts";
 import { installScripts } from "../../scripts/lib/install-scripts.ts";
 import { signatureVerdict } from "../../scripts/lib/signatures.ts";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 describe("the search for install scripts", () => {
   const packages = {
@@ -110,6 +111,28 @@ describe("a bill of materials", () => {
 
   it("cannot be made for a package that npm does not list", () => {
     expect(() => billOf("@rollcall/other", bill, new Set())).toThrow("npm sbom does not list @rollcall/other");
+  });
+});
+
+describe("the bundled libraries", () => {
+  const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
+
+  it("are listed in SECURITY.md, each with the package whose build contains it", () => {
+    // esbuild writes the path of each source file before its code. An embedded script has these lines in a string.
+    const source = /(?:^|\\n)\/\/ (?:\.\.\/)*node_modules\/((?:@[^/]+\/)?[^/]+)\//gm;
+    const built = workspacePackages().flatMap(({ folder, manifest }) =>
+      globSync(`${folder}/dist/**/*.js`, { cwd: REPOSITORY })
+        .flatMap((file) => [...read(file).matchAll(source)])
+        .map(([, library]) => `${library} in ${manifest.name}`),
+    );
+    const rows = [...read("SECURITY.md").matchAll(/^\| `(.+?)` \| `(.+?)` \|/gm)];
+    expect(new Set(rows.map(([, library, pkg]) => `${library} in ${pkg}`))).toEqual(new Set(built));
+    expect(new Set(rows.map(([, library]) => library))).toEqual(new Set(BUNDLED.keys()));
+  });
+
+  it("are those whose updates Dependabot proposes", () => {
+    const allow = [...BUNDLED.keys()].map((name) => ({ "dependency-name": name }));
+    expect(parse(read(".github/dependabot.yml")).updates).toMatchObject([{ "package-ecosystem": "npm", allow }]);
   });
 });
 
