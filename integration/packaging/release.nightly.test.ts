@@ -1,6 +1,6 @@
 /** Rehearses `npm run release` against Verdaccio. Each test continues where the last one has ended. */
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, renameSync } from "node:fs";
 import { createServer, request as forward } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -67,7 +67,8 @@ async function logIn(user: string): Promise<void> {
   scratch.configureNpm(...settings, token, forLimiter, "fetch-retries=0");
 }
 
-const publish = () => scratch.release("publish", "--registry", verdaccio.url, "--repository", ADDRESS);
+const pack = () => scratch.release("pack", "--repository", ADDRESS, "--archives", scratch.archives);
+const publish = () => scratch.publish(verdaccio.url);
 const read = (file: string) => readFileSync(join(scratch.folder, file), "utf8");
 
 /** Notes the commit of the packages that are new in the registry. */
@@ -77,9 +78,11 @@ async function notePublished(commit: string): Promise<void> {
   }
 }
 
-it("publish refuses to run without a registry, and before the changesets are versions", async () => {
-  await expect(scratch.release("publish", "--repository", ADDRESS)).rejects.toThrow("--registry needs a URL");
-  await expect(publish()).rejects.toThrow("No version contains .changeset/first-release.md");
+it("a release refuses to run without a registry or archives, and before the changesets are versions", async () => {
+  await expect(scratch.release("publish", "--archives", scratch.archives)).rejects.toThrow("--registry needs a URL");
+  await expect(scratch.release("publish", "--registry", verdaccio.url)).rejects.toThrow("--archives needs a folder");
+  for (const step of [pack, publish])
+    await expect(step()).rejects.toThrow("No version contains .changeset/first-release.md");
 });
 
 it("the first release keeps the versions of the manifests, and has its changeset as changelog", async () => {
@@ -89,7 +92,7 @@ it("the first release keeps the versions of the manifests, and has its changeset
   for (const { folder, manifest } of PACKAGES) {
     expect(read(`${folder}/CHANGELOG.md`)).toBe(`# ${manifest.name}\n\n## ${manifest.version}\n\n${text}`);
   }
-  await expect(publish()).rejects.toThrow("Commit or remove these changes first");
+  await expect(pack()).rejects.toThrow("Commit or remove these changes first");
 });
 
 it("the command for the first release stops at E429, and then continues with the refused package", async () => {
@@ -105,8 +108,21 @@ it("the command for the first release stops at E429, and then continues with the
   }
 });
 
-it("a publish stops at the first package that the registry refuses", async () => {
+it("nothing is published if an archive is missing or is of another package", async () => {
   const commit = await scratch.commit();
+  await pack();
+  const archiveOf = (name: string) => join(scratch.archives, `${name}.tgz`);
+  renameSync(archiveOf("entities"), archiveOf("kept"));
+  await expect(publish()).rejects.toThrow("entities.tgz is missing");
+  copyFileSync(archiveOf("topics"), archiveOf("entities"));
+  await expect(publish()).rejects.toThrow("entities.tgz contains @rollcall/topics@");
+  renameSync(archiveOf("kept"), archiveOf("entities"));
+  await notePublished(commit);
+  expect(commits.size).toBe(2);
+});
+
+it("a publish stops at the first package that the registry refuses", async () => {
+  const commit = await scratch.git("rev-parse", "HEAD");
   await expect(publish()).rejects.toThrow("E403");
   await notePublished(commit);
   expect(commits.has("@rollcall/core")).toBe(true);
@@ -116,11 +132,14 @@ it("a publish stops at the first package that the registry refuses", async () =>
 it("a second run of a later commit publishes the rest, and tags each version at its own commit", async () => {
   await logIn("admin");
   const commit = await scratch.commit();
+  await expect(publish()).rejects.toThrow(new RegExp(`contains .+, and not .+ of ${commit}`));
+  await pack();
   await publish();
   await notePublished(commit);
   expect(commits.size).toBe(MANIFESTS.length);
   const tags = MANIFESTS.map(({ name, version }) => [`${name}@${version}`, commits.get(name)]);
   expect(await scratch.remoteTags()).toEqual(Object.fromEntries(tags));
+  await scratch.git("fetch", "--tags");
   expect(await scratch.git("tag", "--points-at", "HEAD")).toContain(REFUSED);
 });
 
@@ -194,6 +213,7 @@ it("a later release raises versions through Changesets, and publishes only those
   expect(read("adapters/redis/CHANGELOG.md")).toMatch(/A fix\.[\s\S]+The first release/);
   const raised = workspacePackages(scratch.folder).filter((pkg, at) => pkg.manifest.version !== MANIFESTS[at]?.version);
   const commit = await scratch.commit();
+  await pack();
   expect(await publish()).toContain(`Published ${raised.length} of`);
   expect(await scratch.remoteTags()).toMatchObject({ [`@rollcall/redis@${version}`]: commit });
 });

@@ -18,6 +18,7 @@ const IDENTITY = ["-c", "user.name=Owner", "-c", "user.email=owner@example.org"]
 export class ScratchRepository {
   readonly #home = mkdtempSync(join(inject("home"), "release-"));
   readonly folder = join(this.#home, "clone");
+  readonly archives = join(this.#home, "archives");
   readonly #env = {
     ...Object.fromEntries(Object.entries(environmentOf(this.#home)).filter(([name]) => !/^(GIT|ACTIONS)_/.test(name))),
     GIT_CONFIG_NOSYSTEM: "1",
@@ -76,5 +77,14 @@ export class ScratchRepository {
   /** Runs `npm run release`. @returns its standard output */
   async release(...args: string[]): Promise<string> {
     return (await run(this.folder, "npm", ["run", "release", "--", ...args], this.#env)).stdout;
+  }
+
+  /** Publishes the archives as the workflow does: from a new clone, without modules or a build. @returns the standard output */
+  async publish(registry: string): Promise<string> {
+    // Not below the home folder, where the clone would find the development tools.
+    const clone = mkdtempSync(join(inject("home"), "publisher-"));
+    await this.git("clone", "--quiet", "--branch=main", join(this.#home, "remote.git"), clone);
+    const args = ["scripts/release.ts", "publish", "--registry", registry, "--archives", this.archives];
+    return (await run(clone, process.execPath, args, this.#env)).stdout;
   }
 }

@@ -169,6 +169,16 @@ describe("the workflows", () => {
       expect(Object.fromEntries(more)).toEqual(granted[name] ?? {});
     },
   );
+
+  it("install and build nothing in the job that may publish packages", () => {
+    const { steps } = parse(readFileSync(join(folder, "release.yml"), "utf8")).jobs.publish as {
+      steps: { uses?: string; run?: string }[];
+    };
+    const actions = steps.flatMap(({ uses }) => uses?.split("@")[0] ?? []);
+    expect(actions).toEqual(["actions/checkout", "actions/setup-node", "actions/download-artifact"]);
+    const commands = steps.flatMap(({ run = "" }) => run.match(/\b(node|npm|npx|pnpm|yarn)( [\w./-]+){0,2}/g) ?? []);
+    expect(commands).toEqual(["node scripts/release.ts publish", "npm config get"]);
+  });
 });
 
 it.each([

@@ -1,4 +1,7 @@
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { type Manifest, SCOPE } from "../lib/workspace.ts";
 import { runIn } from "./commands.ts";
@@ -55,9 +58,19 @@ export class NpmRegistry {
     runIn(folder, "npm", "login", ...this.#target);
   }
 
-  /** Publishes the package in a folder, with the credentials in the settings of npm. */
-  publish(folder: string): void {
-    runIn(folder, "npm", "publish", "--ignore-scripts", ...this.#target);
+  /**
+   * Publishes an archive, with the credentials in the settings of npm.
+   *
+   * @param archive an absolute path
+   */
+  publish(archive: string): void {
+    // npm reads `.npmrc` in the folder in which it runs, so it must not run among files that another job has made.
+    const empty = mkdtempSync(join(tmpdir(), "rollcall-publish-"));
+    try {
+      runIn(empty, "npm", "publish", archive, "--ignore-scripts", ...this.#target);
+    } finally {
+      rmSync(empty, { recursive: true, force: true });
+    }
   }
 
   /** A registry for the scope, as `npm run registry` sets one, would win over `--registry`. */

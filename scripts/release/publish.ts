@@ -2,33 +2,54 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type WorkspacePackage, workspacePackages } from "../lib/workspace.ts";
+import { Archives } from "./archives.ts";
 import { git, runIn } from "./commands.ts";
 import { NpmRegistry } from "./npm-registry.ts";
 import { inPublishingOrder, neededBy } from "./order.ts";
-import { stage } from "./stage.ts";
 import { pushTags, remoteTags, tagOf } from "./tags.ts";
 import { pendingChangesets } from "./version.ts";
 
 const RESUMING = `The same command continues with that package.
 After E429, wait before you run it again: npm limits how many packages an account publishes in a while.`;
 
+export interface PackOptions {
+  /** The web address of the repository, without a final `/`. */
+  readonly repository: string;
+  /** The folder that gets the archives. */
+  readonly archives: string;
+}
+
 export interface PublishOptions {
   /** The URL of the npm registry, without a final `/`. */
   readonly registry: string;
-  /** The web address of the repository, without a final `/`. */
-  readonly repository: string;
+  /** The folder that {@link pack} has filled. */
+  readonly archives: string;
   /** The Git remote that gets the tags. */
   readonly remote: string;
+}
+
+/** Writes an archive of each built package. It needs neither the registry nor credentials. */
+export function pack(root: string, { repository, archives: folder }: PackOptions): void {
+  const commit = releasedCommit(root);
+  const archives = new Archives(folder);
+  const packages = publicPackages(root);
+  for (const pkg of packages) archives.add(root, pkg, { repository, commit });
+  console.log(`Packed ${packages.length} packages.`);
 }
 
 /**
  * Publishes the versions that the registry lacks, and pushes the tags that the remote lacks. The registry and the remote
  * hold all state, so a run in another clone, or of a later commit, finishes a run that has failed.
+ *
+ * This function runs with the right to publish. So it needs no build and no installed module, and runs no code from an archive.
  */
-export async function publish(root: string, { registry: url, repository, remote }: PublishOptions): Promise<void> {
+export async function publish(
+  root: string,
+  { registry: url, archives: folder, remote }: PublishOptions,
+): Promise<void> {
   const commit = releasedCommit(root);
   const registry = new NpmRegistry(url);
-  const packages = inPublishingOrder(workspacePackages(root).filter(({ manifest }) => manifest.private !== true));
+  const packages = inPublishingOrder(publicPackages(root));
   const existingTags = remoteTags(root, remote);
   const history = git(root, "rev-list", "HEAD");
 
@@ -46,33 +67,43 @@ export async function publish(root: string, { registry: url, repository, remote 
     newTags.set(tag, publishedFrom);
   }
 
-  const copies = mkdtempSync(join(tmpdir(), "rollcall-release-"));
-  try {
-    for (const pkg of missing) stage(root, pkg, join(copies, pkg.folder), { repository, commit });
-    for (const [done, pkg] of missing.entries()) {
-      for (const { manifest } of neededBy(pkg, missing)) await registry.untilListed(manifest);
-      try {
-        registry.publish(join(copies, pkg.folder));
-      } catch (cause) {
-        const left = `${missing.length - done} of ${packages.length} packages are left`;
-        throw new Error(`npm has not published ${pkg.manifest.name}, and ${left}. ${RESUMING}`, { cause });
-      }
+  // A wrong archive stops the release before its first package.
+  const archives = new Archives(folder);
+  const checked = missing.map((pkg) => ({ pkg, file: archives.checkedFileOf(pkg, commit) }));
+  for (const [done, { pkg, file }] of checked.entries()) {
+    for (const { manifest } of neededBy(pkg, missing)) await registry.untilListed(manifest);
+    try {
+      registry.publish(file);
+    } catch (cause) {
+      const left = `${missing.length - done} of ${packages.length} packages are left`;
+      throw new Error(`npm has not published ${pkg.manifest.name}, and ${left}. ${RESUMING}`, { cause });
     }
-  } finally {
-    rmSync(copies, { recursive: true, force: true });
   }
   pushTags(root, remote, newTags);
   console.log(`Published ${missing.length} of ${packages.length} packages, and pushed ${newTags.size} tags.`);
 }
 
 /** Does all that {@link publish} needs in the owner's terminal. Trusted publishing cannot create a package. */
-export async function publishFirst(root: string, options: PublishOptions): Promise<void> {
+export async function publishFirst(
+  root: string,
+  options: Omit<PackOptions & PublishOptions, "archives">,
+): Promise<void> {
   // Refuse before the login and the build, which take time.
   releasedCommit(root);
   new NpmRegistry(options.registry).logIn(root);
   // Tests build beforehand: a build during the tests would change the files that they use.
   if (process.env.ROLLCALL_BUILT === undefined) runIn(root, "npm", "run", "--silent", "build");
-  await publish(root, options);
+  const archives = mkdtempSync(join(tmpdir(), "rollcall-archives-"));
+  try {
+    pack(root, { ...options, archives });
+    await publish(root, { ...options, archives });
+  } finally {
+    rmSync(archives, { recursive: true, force: true });
+  }
+}
+
+function publicPackages(root: string): WorkspacePackage[] {
+  return workspacePackages(root).filter(({ manifest }) => manifest.private !== true);
 }
 
 /** @throws Error if the working tree is not ready to be published */
