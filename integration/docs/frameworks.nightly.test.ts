@@ -13,6 +13,29 @@ const AUCTIONS = Array.from({ length: 24 }, (_, at) => encodeURIComponent(`èŠ±ç“
 const TOOLCHAINS = join(REPOSITORY, "integration/toolchains");
 const NEXT = join(TOOLCHAINS, "node_modules/next/dist/bin/next");
 
+/** Bodies that no auction may get. Some of them are greater than 10 in JavaScript. */
+const BAD_BODIES = [
+  '{"amount":"1e9x"}',
+  '{"amount":1e999}',
+  '{"amount":10.5}',
+  '{"amount":[11,12]}',
+  "{}",
+  "null",
+  "{",
+];
+
+async function refusesBadInput(url: string): Promise<void> {
+  const post = async (id: string, body: string) => {
+    const headers = { "content-type": "application/json" };
+    return (await fetch(`${url}/auctions/${id}/bids`, { method: "POST", headers, body })).status;
+  };
+  for (const body of BAD_BODIES) expect.soft(await post(AUCTIONS[0] as string, body), body).toBe(400);
+  expect.soft(await post("vase", `{"amount":1}${" ".repeat(2_000)}`)).toBe(413);
+  expect.soft([400, 404, 414]).toContain(await post("v".repeat(2_000), '{"amount":1}'));
+  // A request of this test looks like one through a proxy on the same machine that adds no header.
+  expect.soft([401, 404]).toContain((await fetch(`${url}/cluster/keys`)).status);
+}
+
 /** Runs a program in two processes, and stops the first one. @returns its output */
 async function servesAuctions(
   path: string,
@@ -39,6 +62,7 @@ async function servesAuctions(
   for (const { ready } of [first, second]) await expect.poll(ready).toBe(200);
 
   expect(await first.bid(10)).toEqual(['200 {"highest":10}']);
+  await refusesBadInput(second.url);
   for (const { bid } of [first, second]) expect(await bid(5)).toEqual([expect.stringMatching(/^409 .*more than 10/)]);
   await beforeSignal(first.url);
   first.program.signal("SIGTERM");
@@ -67,9 +91,12 @@ export function POST() {
   return new Response();
 }`;
 
-it.each(["fastify", "hono"])("the program for %s gives one status on all nodes, and hands over", async (framework) => {
-  await servesAuctions(exampleModule("recipes/fastify-and-hono", `from "${framework}"`));
-});
+it.each(["fastify", "hono"])(
+  "the program for %s refuses bad input, gives one status on all nodes, and hands over",
+  async (framework) => {
+    await servesAuctions(exampleModule("recipes/fastify-and-hono", `from "${framework}"`));
+  },
+);
 
 it("the application of the page on Next.js has one node in each process, ends after(), and hands over", {
   timeout: 300_000,
