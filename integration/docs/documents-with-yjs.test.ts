@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
+import * as encoding from "lib0/encoding";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { WebsocketProvider } from "y-websocket";
@@ -18,8 +19,10 @@ const { shareDocuments } = (await import(exampleModule("recipes/documents-with-y
   ) => (socket: WebSocket, name: string) => void;
 };
 
-class SharedDocument extends DistributedActor.with("change") {
+class SharedDocument extends DistributedActor.with("change", "announce", "messages") {
   change(): void {}
+  announce(_connection: string, _update: Uint8Array): void {}
+  async *messages(_connection: string): AsyncGenerator<Uint8Array> {}
 }
 
 /** Three processes. `owner` has the document "minutes". */
@@ -213,4 +216,76 @@ it("a large document opens, and one above the size of a message fails for the br
   await expect.poll(() => author.closeCodes).toEqual([4413]);
   expect(errors).toMatchObject([{ code: "TOO_LARGE" }, { code: "TOO_LARGE" }]);
   expect((await stored()).length).toBe(2 * paste.length);
+});
+
+/** An awareness update that gives each of these clients the same state. */
+function cursors(first: number, count: number, state: object): Uint8Array {
+  return encoding.encode((encoder) => {
+    encoding.writeVarUint(encoder, count);
+    for (let client = first; client < first + count; client++) {
+      for (const number of [client, 1]) encoding.writeVarUint(encoder, number);
+      encoding.writeVarString(encoder, JSON.stringify(state));
+    }
+  });
+}
+
+/** Sends messages of one kind over a new connection. @returns a function that gives the code with which it was closed */
+function sendRaw({ url }: { url: string }, kind: number[], payloads: Uint8Array[]): () => number | undefined {
+  const socket = new WebSocket(`${url}/minutes`);
+  onTestFinished(() => socket.terminate());
+  let closeCode: number | undefined;
+  socket.on("close", (code) => (closeCode = code));
+  socket.on("open", () => {
+    for (const payload of payloads) {
+      const bytes = encoding.encode((encoder) => encoding.writeVarUint8Array(encoder, payload));
+      socket.send(Buffer.concat([Uint8Array.from(kind), bytes]));
+    }
+  });
+  return () => closeCode;
+}
+
+it.each([
+  ["a large cursor", [cursors(1, 1, { name: "x".repeat(5_000) })], [4400]],
+  ["too many cursors at once", [cursors(1, 1_001, {})], [4400]],
+  ["too many cursors in turn", [cursors(1, 600, {}), cursors(601, 600, {})], [1012]],
+])("a connection that announces %s is closed", async (_, updates, codes) => {
+  const { left } = await deploy();
+  await expect.poll(sendRaw(left, [1], updates)).toBeOneOf(codes);
+});
+
+it("changes that wait for a change which never comes do not pile up in the document", async () => {
+  const { left, right } = await deploy();
+  const doc = new Y.Doc();
+  const updates: Uint8Array[] = [];
+  doc.on("update", (update: Uint8Array) => updates.push(update));
+  for (let count = 0; count < 4; count++) doc.getText().insert(0, "x".repeat(400_000));
+  await expect.poll(sendRaw(left, [0, 2], updates.slice(1))).toBeOneOf([1011, 1012]);
+  edit(left).write("a");
+  await allSee([edit(right)], "a");
+});
+
+it("a document takes 100 connections, and tells the next one to try again later", async () => {
+  const { left } = await deploy();
+  const sockets = Array.from({ length: 100 }, () => new WebSocket(`${left.url}/minutes`));
+  onTestFinished(() => {
+    for (const socket of sockets) socket.terminate();
+  });
+  await Promise.all(sockets.map((socket) => once(socket, "message")));
+  await expect.poll(sendRaw(left, [], [])).toBe(1013);
+});
+
+it("a document ends the stream of a reader that falls behind", async () => {
+  const { documents, pass } = await deploy();
+  const document = documents.get("minutes");
+  const count = 500;
+  let read = 0;
+  for await (const _ of document.messages("slow")) {
+    if (++read === 1) {
+      const state = { name: "x".repeat(4_000) };
+      await Promise.all(Array.from({ length: count }, (_, at) => document.announce("fast", cursors(at, 1, state))));
+    }
+    if (read <= 3) await pass(11_000);
+    if (read === count) break;
+  }
+  expect(read).toBeLessThan(count);
 });
