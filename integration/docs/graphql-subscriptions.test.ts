@@ -71,11 +71,19 @@ it("a listener that throws or rejects is reported, and keeps no event from other
   expect(there.errors).toEqual([thrown, rejected]);
 });
 
+it("the chat refuses a long message, and passes the next one on", async () => {
+  const { servers } = await deploy();
+  const [{ say }] = servers;
+  expect(String((await say("x".repeat(2_001))).errors)).toContain("at most 2,000 characters");
+  await say("hello");
+  await allHear(servers, ["hello"]);
+});
+
 it("a large payload arrives, and one that cannot be sent fails for its publisher alone", async () => {
   const { servers } = await deploy();
-  const [{ say, pubsub }] = servers;
-  const { errors } = await say("x".repeat(MESSAGE_BYTES + 1));
-  expect(errors).toMatchObject([{ originalError: { code: "TOO_LARGE" } }]);
+  const [{ pubsub }] = servers;
+  const say = (said: string) => pubsub.publish("chat", { said });
+  await expect(say("x".repeat(MESSAGE_BYTES + 1))).rejects.toMatchObject({ code: "TOO_LARGE" });
   await expect(pubsub.publish("chat", { said: () => "hello" })).rejects.toMatchObject({ code: "NOT_SENDABLE" });
   const large = "x".repeat(MESSAGE_BYTES / 2);
   await say(large);

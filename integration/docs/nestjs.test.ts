@@ -12,17 +12,37 @@ function withParameterTypes(code: string): string {
     .replace("export class CartsModule ", types("ClusterSystem, Catalog, Object"));
 }
 
+/** Runs code together with the page's module. @returns how the process has ended, and what it has printed */
+async function runWithModule(name: string, test: string) {
+  const module = exampleModule("recipes/nestjs", "storeToken");
+  const source = withParameterTypes(readFileSync(module, "utf8")) + test;
+  const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
+  const { code } = await transform(source, { loader: "ts", target: "node22", tsconfigRaw });
+  writeFileSync(`${module}.${name}.mjs`, code);
+  const program = startProgram(`${module}.${name}.mjs`);
+  return [await program.exited, program.stdout + program.stderr];
+}
+
+/** The examples share an import with the module. */
+const testOfPage = (marker: string) =>
+  readFileSync(exampleModule("recipes/nestjs", marker), "utf8").replace(/.*@nestjs\/common.*/, "");
+
 it.each(["createTestingModule", "SimulatedCluster"])(
   "the test with %s on the page on NestJS passes with the page's module, and leaves nothing open",
   async (marker) => {
-    const [module, test] = [exampleModule("recipes/nestjs", "storeToken"), exampleModule("recipes/nestjs", marker)];
-    // The two examples share an import.
-    const source =
-      withParameterTypes(readFileSync(module, "utf8")) + readFileSync(test, "utf8").replace(/.*@nestjs\/common.*/, "");
-    const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
-    const { code } = await transform(source, { loader: "ts", target: "node22", tsconfigRaw });
-    writeFileSync(`${test}.mjs`, code);
-    const program = startProgram(`${test}.mjs`);
-    expect([await program.exited, program.stdout + program.stderr]).toEqual([{ code: 0, signal: null }, ""]);
+    expect(await runWithModule(marker, testOfPage(marker))).toEqual([{ code: 0, signal: null }, ""]);
   },
 );
+
+it("the module on the page on NestJS refuses a bad customer, and the 101st item of a cart", async () => {
+  const requests = `
+    const app = await module.createNestApplication({ logger: false }).init();
+    await app.listen(0, "127.0.0.1");
+    const url = await app.getUrl();
+    const add = async (customer) => (await fetch(url + "/carts/" + customer + "/apples", { method: "POST" })).status;
+    const statuses = await Promise.all(Array.from({ length: 100 }, () => add("ann")));
+    console.log([...new Set(statuses), await add("ann"), await add("c".repeat(2_000))].join());
+    await app.close();`;
+  const test = testOfPage("createTestingModule").replace(/await module\.init\(\).*/s, requests);
+  expect(await runWithModule("requests", test)).toEqual([{ code: 0, signal: null }, "201,409,400\n"]);
+});

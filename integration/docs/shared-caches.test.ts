@@ -78,3 +78,11 @@ it("no cache keeps a value that a process replaced just before it crashed", asyn
   world.kill(crashing.system);
   await expect.poll(prices(others)).toEqual([undefined, undefined]);
 });
+
+it("a cache forgets its oldest key when it has 10,000 keys", async () => {
+  const nodes = simulatedNodes(onTestFinished);
+  const [system] = await Promise.all([nodes.start(), nodes.start()]);
+  const cache = await sharedCache(system, () => {});
+  for (let key = 0; key <= 10_000; key++) await cache.set(`price:${key}`, key);
+  expect([await cache.get("price:0"), await cache.get("price:1")]).toEqual([undefined, 1]);
+});
