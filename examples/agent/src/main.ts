@@ -46,6 +46,9 @@ async function respond(request: IncomingMessage, response: ServerResponse): Prom
   const { headers, method, url = "" } = request;
   if (url === "/") return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
   const [, key = "", action] = /^\/chats\/([\w-]{1,100})\/(\w+)$/.exec(url) ?? [];
+  // Browsers let the page of any site post plain text, with the user's cookies.
+  if (method === "POST" && (headers["sec-fetch-site"] ?? "same-origin") !== "same-origin")
+    return response.writeHead(403).end("Other sites cannot post.");
   if (method === "POST" && !(Number(headers["content-length"]) <= MAX_BODY_BYTES))
     return response.writeHead(413).end(`Send a Content-Length of at most ${MAX_BODY_BYTES} bytes.`);
   const reply = (isAccepted: boolean, refusal: string) =>

@@ -15,13 +15,17 @@ const system = await ClusterSystem.start("auctions", (settings) => {
 const auctions = entities(system).host("auction", { actor: Auction, store: true });
 
 async function respond({ method, url = "/" }: IncomingMessage): Promise<[status: number, body: unknown]> {
-  const { pathname, searchParams: query } = new URL(url, "http://localhost");
-  if (!/^\/[\w-]{1,100}$/.test(pathname)) return [404, { error: "Name an auction, such as /vase." }];
-  const auction = auctions.get(pathname.slice(1));
+  const [, name, search] = /^\/([\w-]{1,100})(\?.*)?$/.exec(url) ?? [];
+  if (!name) return [404, { error: "Name an auction, such as /vase." }];
+  if (method !== "GET" && method !== "POST" && method !== "PUT") return [405, { error: "Use GET, POST or PUT." }];
+  const query = new URLSearchParams(search);
+  const auction = auctions.get(name);
   if (method === "POST") {
     const bidder = query.get("bidder");
     if (!bidder || bidder.length > 100) return [400, { error: "bidder must have 1 to 100 characters." }];
-    const isAccepted = await auction.bid(bidder, Number(query.get("cents")));
+    const cents = Number(query.get("cents"));
+    if (!Number.isSafeInteger(cents) || cents < 1) return [400, { error: "cents must be a positive integer." }];
+    const isAccepted = await auction.bid(bidder, cents);
     return [isAccepted ? 200 : 409, { isAccepted }];
   }
   if (method === "PUT") {
@@ -34,7 +38,10 @@ async function respond({ method, url = "/" }: IncomingMessage): Promise<[status:
 
 const server = createServer(async (request, response) => {
   // After an error, a bid may or may not be stored. The status tells.
-  const [status, body] = await respond(request).catch((error: Error) => [503, { error: error.message }] as const);
+  const [status, body] = await respond(request).catch((error: unknown) => {
+    console.error(error); // its message can name nodes and files, so the visitor does not get it
+    return [503, { error: "The auction is unavailable. Please try again." }] as const;
+  });
   response.writeHead(status, { "content-type": "application/json" }).end(`${JSON.stringify(body)}\n`);
 });
 gracefulShutdown(system, { servers: [server] });

@@ -80,3 +80,17 @@ it("auctions keep every confirmed bid through a kill of all nodes, and then clos
     expect((await send("POST", `${lot}?bidder=bo&cents=1000000`)).status).toBe(409);
   }
 });
+
+it("the auction refuses bad input with a status of 4xx", async () => {
+  const port = await freePort();
+  const path = join(temporaryFolder("auction", onTestFinished), "auctions.db");
+  await startProgram(join(EXAMPLE, "dist/main.js"), { args: [`${port}`, path] }).nextLine();
+  const send = async (method: string, target: string) =>
+    (await fetch(`http://127.0.0.1:${port}/${target}`, { method })).status;
+  expect(await send("PUT", "vase?seconds=60")).toBe(200);
+  for (const cents of ["", "many", "1.5", "1e99"]) {
+    expect.soft(await send("POST", `vase?bidder=ada&cents=${cents}`), cents).toBe(400);
+  }
+  expect.soft(await send("GET", "/")).toBe(404);
+  expect.soft(await send("DELETE", "vase")).toBe(405);
+});

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { chromium, openAgent, openScriptedAgent } from "./support/agent.ts";
+import { chromium, openAgent, openScriptedAgent, startAgent } from "./support/agent.ts";
 import { countTo } from "./support/services.ts";
 
 async function firstEvent(url: string, lastId: number): Promise<string> {
@@ -11,6 +11,13 @@ async function firstEvent(url: string, lastId: number): Promise<string> {
   }
   return text;
 }
+
+it("the agent refuses a question that the page of another site sends", async () => {
+  const { origin } = await startAgent({});
+  const ask = async (site: string) =>
+    (await fetch(`${origin}/chats/a/ask`, { method: "POST", headers: { "sec-fetch-site": site }, body: "Hi" })).status;
+  expect([await ask("cross-site"), await ask("same-site"), await ask("same-origin")]).toEqual([403, 403, 200]);
+});
 
 describe.skipIf(chromium === undefined)("the agent", { timeout: 300_000 }, () => {
   it("streams the mock model's answer into view, and lets the user stop, approve and delete", async () => {

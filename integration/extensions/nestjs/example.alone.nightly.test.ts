@@ -14,3 +14,17 @@ it("one process serves alone, and starts again on the same port at once, as in w
   expect(await stop(first)).toEqual({ code: 0, signal: null });
   expect([first, await start(port, ...variables)].flatMap(complaints)).toEqual([]);
 });
+
+it("a bad amount or id gets 400, and does not reach an auction", async () => {
+  const port = await freePort();
+  const program = await start(port, newDatabase());
+  const bid = async (id: string, cents: string) => {
+    const body = new URLSearchParams({ cents });
+    return (await fetch(`http://127.0.0.1:${port}/auctions/${id}/bids`, { method: "POST", body })).status;
+  };
+  for (const cents of ["many", "1.5", "9".repeat(20)]) expect.soft(await bid("vase", cents), cents).toBe(400);
+  expect.soft(await bid("v".repeat(2_000), "1")).toBe(400);
+  expect.soft((await fetch(`http://127.0.0.1:${port}/auctions/${"v".repeat(2_000)}`)).status).toBe(400);
+  expect(await bid("vase", "1")).toBe(201);
+  expect(complaints(program)).toEqual([]);
+});
