@@ -10,6 +10,7 @@ import {
   retryAfterOf,
 } from "./failures.js";
 import type { AwsClient, AwsOptions, Complete } from "./options.js";
+import { type WithMiddleware, withResponseLimit } from "./response-limit.js";
 import type { OwnClient, Sdk } from "./sdk.js";
 import { ownTask } from "./task-metadata.js";
 
@@ -27,7 +28,7 @@ export interface Call {
 }
 
 /** The part of a command's type that names its output. */
-interface Command<Output> {
+interface Command<Output> extends WithMiddleware {
   resolveMiddleware(...args: never[]): (...args: never[]) => Promise<{ output: Output }>;
 }
 
@@ -80,7 +81,7 @@ export class Api<Module> {
       const client = this.#client(module);
       let output: unknown;
       try {
-        output = await client.send(command(module) as never, { abortSignal: signal } as never);
+        output = await client.send(withResponseLimit(command(module)) as never, { abortSignal: signal } as never);
       } catch (error) {
         if (isUnknownService(error)) return undefined;
         if (lacksRegion(error) && mayAskTask) {

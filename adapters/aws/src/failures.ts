@@ -1,4 +1,5 @@
 import { DiscoveryError, type DiscoveryErrorCode, describeThrown } from "@rollcall/core";
+import { RESPONSE_TOO_LARGE } from "./response-limit.js";
 
 const THROTTLED = /^(Throttling|RequestLimitExceeded|TooManyRequests)/;
 const EXPIRED = /^(ExpiredToken|RequestExpired)/;
@@ -49,13 +50,14 @@ export function failure(adapter: string, code: DiscoveryErrorCode, what: string,
 export function explain(adapter: string, action: string, url: string | undefined, thrown: unknown): DiscoveryError {
   const { code = "" } = Object(thrown) as Thrown;
   const [name, status, retryAfter] = [nameOf(thrown), statusOf(thrown), retryAfterOf(thrown)];
-  const detail = describeThrown(thrown).replace(/\.?\s*(\n.*)?$/s, "");
+  const detail = describeThrown(thrown).replace(/\n.*/s, "").trimEnd().replace(/\.$/, "");
   const where = url === undefined ? "" : ` at ${url}`;
   const how = status === undefined ? "" : ` with status ${status}`;
   const wait = retryAfter === undefined ? "" : ` The next request waits for Retry-After (${retryAfter}).`;
   const fail = (code: DiscoveryErrorCode, what: string, retryable?: boolean) =>
     failure(adapter, code, `${action}${where} failed${how}: ${what}${wait}`, retryable);
 
+  if (code === RESPONSE_TOO_LARGE) return fail("INVALID_RESPONSE", `${detail}. Check url, and any proxy on the way.`);
   if (THROTTLED.test(name)) return fail("UNAVAILABLE", `${name}. The account is at its rate limit. Raise pollMs.`);
   // The messages of these two can repeat the session token.
   if (EXPIRED.test(name)) return fail("UNAUTHENTICATED", `${name}. Renew the credentials, and check the clock.`, true);

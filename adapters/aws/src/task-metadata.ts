@@ -3,6 +3,7 @@ import { get, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
 import { type AddressHints, describeThrown } from "@rollcall/core";
 import { failure } from "./failures.js";
+import { limited } from "./response-limit.js";
 
 interface PortMapping {
   readonly ContainerPort?: number;
@@ -40,7 +41,7 @@ async function read<Metadata>(name: string, path: string, signal: AbortSignal): 
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       get(url + path, { agent: false, signal }, resolve).on("error", reject);
     });
-    if (response.statusCode === 200) return (await json(response)) as Metadata;
+    if (response.statusCode === 200) return (await json(limited(response))) as Metadata;
     response.destroy();
     throw new Error(`status ${response.statusCode}`);
   } catch (error) {

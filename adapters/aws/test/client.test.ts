@@ -1,6 +1,7 @@
 import { wallTime } from "@rollcall/core";
 import { VirtualClock } from "@rollcall/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { sendEndlessBody } from "../../../packages/core/test/support/endless-body.js";
 import { type AwsOptions, cloudMapDiscovery, ec2Discovery, ecsDiscovery } from "../src/index.js";
 import { CLUSTER_ARN, refusal, taskArn } from "./support/account.js";
 import { AwsServer } from "./support/aws-server.js";
@@ -58,6 +59,12 @@ describe.each([
     server.intercept = (_request, response) => void response.writeHead(status).end(body);
     const message = expect.stringContaining(`status ${status}: the response is not one of this API`);
     await expect(create().lookup()).rejects.toMatchObject({ code, message });
+  });
+
+  it("stops reading an endless response", async () => {
+    server.intercept = (_request, response) => sendEndlessBody(response);
+    const message = expect.stringContaining("more than 128 MiB");
+    await expect(create().lookup()).rejects.toMatchObject({ code: "INVALID_RESPONSE", message });
   });
 
   it.each([

@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import { type ClientRequest, Agent as HttpAgent, type IncomingMessage } from "node:http";
 import { shownUrl } from "@rollcall/core/adapter";
 import Consul from "consul";
+import { MAX_RESPONSE_MIB, RESPONSE_TOO_LARGE } from "./consul-error.js";
 import type { CheckedOptions, ConsulClient } from "./options.js";
 import { TlsAgent } from "./tls-agent.js";
 
@@ -93,9 +94,9 @@ interface Requested {
 const corrected = new WeakSet<object>();
 
 /**
- * Works around three faults of the package `consul` with its extension hooks. It looks up an IPv6 address with the
+ * Works around four faults of the package `consul` with its extension hooks. It looks up an IPv6 address with the
  * brackets of the URL. It ignores the error of an answer whose connection is cut, so the request would hang until its
- * time-out. And it drops the status of an error whose body it cannot read.
+ * time-out. It reads a body of any size. And it drops the status of an error whose body it cannot read.
  */
 function correctRequests(client: ConsulClient & Extensible): void {
   if (corrected.has(client)) return;
@@ -107,6 +108,7 @@ function correctRequests(client: ConsulClient & Extensible): void {
         const sent = transport.request({ ...options, ...(hostname && { hostname: hostname.replace(/^\[|\]$/g, "") }) });
         sent.on("response", (answer) => {
           answer.on("error", (error) => sent.emit("error", error));
+          limitSize(answer);
           if (!isRefusal(answer)) return;
           const timer = setTimeout(() => answer.destroy(new Error("the body did not end")), ERROR_BODY_MS);
           answer.on("close", () => clearTimeout(timer));
@@ -119,6 +121,14 @@ function correctRequests(client: ConsulClient & Extensible): void {
   client._ext?.("onResponse", ({ err, res }, next) => {
     if (err && res && isRefusal(res) && !("response" in err)) Object.assign(err, { isResponse: true, response: res });
     next();
+  });
+}
+
+function limitSize(response: IncomingMessage): void {
+  let left = MAX_RESPONSE_MIB * 2 ** 20;
+  response.on("data", ({ length }: Buffer) => {
+    left -= length;
+    if (left < 0) response.destroy(Object.assign(new Error("the body is too large"), { code: RESPONSE_TOO_LARGE }));
   });
 }
 

@@ -28,6 +28,11 @@ interface Thrown {
 
 type Verdict = readonly [code: DiscoveryErrorCode, message: string, retryable?: boolean];
 
+/** Size limit of a response, in MiB. An instance with its checks takes about 2 kB. */
+export const MAX_RESPONSE_MIB = 128;
+/** The code of the error with which a larger response ends. */
+export const RESPONSE_TOO_LARGE = "RESPONSE_TOO_LARGE";
+
 /** Limit for quoted answers: Consul's messages are short, a proxy's error page is not. */
 const LONGEST_QUOTE = 200;
 
@@ -46,6 +51,7 @@ export function toConsulError(thrown: unknown, asked: Asked): DiscoveryError {
 
 function verdictOn(error: Thrown, text: string, asked: Asked): Verdict {
   if (error.isResponse === true) return refused(error, asked);
+  if (error.code === RESPONSE_TOO_LARGE) return tooLarge(asked);
   return error.isCodec === true ? unreadable(text, asked) : unreachable(error.code, text, asked);
 }
 
@@ -103,6 +109,11 @@ function refused({ response }: Thrown, { server, what, needs, withToken, names }
     return ["INVALID_RESPONSE", `${answered}: this is not a Consul agent, or not its path. Check ${names.url}.`];
   }
   return ["MISCONFIGURED", `${answered}. Check the options.`];
+}
+
+function tooLarge({ server, what, names }: Asked): Verdict {
+  const advice = `Check ${names.url}, or select fewer instances with the option tag or filter.`;
+  return ["INVALID_RESPONSE", `${server} responded to ${what} with more than ${MAX_RESPONSE_MIB} MiB. ${advice}`];
 }
 
 function unreadable(text: string, { server, what, names }: Asked): Verdict {

@@ -22,7 +22,7 @@ describe("gRPC framing", () => {
 
   it.each([
     ["compressed without a request", "0100000001ff"],
-    ["longer than the limit", "00ffffffff"],
+    ["longer than 128 MiB", "0008000001"],
     ["an HTML page", "3c21444f4354"],
   ])("a stream is rejected if it is %s", (_, hex) => {
     expect(() => [...new Deframer().take(Buffer.from(hex, "hex"))]).toThrow(RangeError);

@@ -1,7 +1,7 @@
 /** Prefix of each gRPC message: one byte, 0 for an uncompressed message, and the length. */
 const HEADER_LENGTH = 5;
-/** Far above any answer of etcd. A longer length is invalid and must not allocate memory. */
-const MOST_BYTES = 512 * 1024 * 1024;
+/** Size limit of a message, in MiB. It has room for 100,000 instances of 1 kB each. */
+const MAX_MIB = 128;
 
 export function frame(message: Uint8Array): Buffer {
   const header = Buffer.alloc(HEADER_LENGTH);
@@ -15,7 +15,7 @@ export class Deframer {
   #length = 0;
   #wanted = HEADER_LENGTH;
 
-  /** @throws RangeError if the data is not gRPC */
+  /** @throws RangeError if the data is not gRPC, or a message is too large */
   *take(chunk: Buffer): Generator<Buffer> {
     this.#chunks.push(chunk);
     this.#length += chunk.length;
@@ -24,7 +24,8 @@ export class Deframer {
       const bytes = this.#chunks.length === 1 ? (this.#chunks[0] as Buffer) : Buffer.concat(this.#chunks);
       this.#chunks = [bytes];
       const end = HEADER_LENGTH + bytes.readUInt32BE(1);
-      if (bytes[0] !== 0 || end > MOST_BYTES) throw new RangeError("the data is not a gRPC message");
+      if (bytes[0] !== 0) throw new RangeError("the data is not a gRPC message");
+      if (end > MAX_MIB * 2 ** 20) throw new RangeError(`a message has more than ${MAX_MIB} MiB`);
       this.#wanted = end;
       if (bytes.length < end) return;
       yield bytes.subarray(HEADER_LENGTH, end);
