@@ -5,6 +5,7 @@ import { inspect } from "node:util";
 import type { DiscoveryError } from "@rollcall/core";
 import Consul from "consul";
 import { expect, it, onTestFinished } from "vitest";
+import { sendEndlessBody } from "../../../packages/core/test/support/endless-body.js";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "../src/index.js";
 import { ConsulStandIn, type FaultyAnswer } from "./support/consul-stand-in.js";
 import { entry } from "./support/scripted-client.js";
@@ -186,4 +187,21 @@ it("a query for a peered cluster has all other parameters, too", async () => {
   const { consul, discovery } = await scene({ peer: "east", tag: ["a", "b"], consistency: "stale" });
   await discovery.lookup();
   expect(String(consul.asked[0]?.query)).toBe("passing=true&tag=a&tag=b&peer=east&stale=true");
+});
+
+it.each(["its own", "a given"])("the adapter stops reading an endless response with %s client", async (whose) => {
+  const server = createServer((_, response) => sendEndlessBody(response));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const access =
+    whose === "its own" ? { url: `http://127.0.0.1:${port}` } : { client: new Consul({ host: "127.0.0.1", port }) };
+  await using discovery = consulDiscovery({ service: "orders", timeoutMs: 60_000, ...access });
+  const message = expect.stringContaining("more than 128 MiB");
+  expect(await failureOf(discovery.lookup())).toMatchObject({ code: "INVALID_RESPONSE", message });
+});
+
+it("the description of the query has no password", () => {
+  const discovery = consulDiscovery({ service: "orders", url: "http://me:hush@a:8500,http://me:12 hush@b:8500" });
+  expect(discovery.describeQuery?.()).toContain("at http://a:8500, http://b:8500 for");
 });

@@ -1,4 +1,5 @@
 import { inspect } from "node:util";
+import { createClient } from "@redis/client";
 import { type RedisDiscoveryOptions, redisDiscovery } from "@rollcall/redis";
 import { describe, expect, it } from "vitest";
 import { toRedisError } from "../src/failures.js";
@@ -75,3 +76,8 @@ function clientLike() {
   const method = () => {};
   return { duplicate: method, on: method, publish: method, subscribe: method };
 }
+
+it("the description of the query has no password of a given client", () => {
+  const client = createClient({ url: "redis://me:hush@cache:6379" });
+  expect(redisDiscovery({ service: "orders", client }).describeQuery?.()).toMatch(/^Redis at redis:\/\/…@cache:6379 /);
+});

@@ -6,6 +6,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { shownUrl } from "@rollcall/core/adapter";
 import { agentRegistration } from "../announce/agent-registration.js";
 import { catalogRegistration } from "../announce/catalog-registration.js";
 import { ConsulCalls } from "../calls.js";
@@ -85,7 +86,9 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
       }
     },
     describeQuery() {
-      const agent = checked.client ? "the Consul agent of the option client" : `the Consul agent at ${urls.join(", ")}`;
+      const agent = checked.client
+        ? "the Consul agent of the option client"
+        : `the Consul agent at ${urls.map(shownUrl).join(", ")}`;
       const { datacenter, filter, peer, tag } = checked;
       const limits = Object.entries({ datacenter, filter, peer, tag }).filter(([, value]) => value !== undefined);
       const limited = limits.map(([option, value]) => `, with the ${option} ${value}`).join("");

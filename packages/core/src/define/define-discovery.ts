@@ -9,6 +9,7 @@ import { sleep, systemClock } from "../runtime/clock.js";
 import { untraced } from "../runtime/detached.js";
 import { systemRandom } from "../runtime/random.js";
 import { openSessions } from "../runtime/sessions.js";
+import { withoutSecrets } from "../text/without-secrets.js";
 import { announceWith } from "./announcing.js";
 import { CheckedWatch } from "./checked-watch.js";
 import { ClientUses } from "./client-uses.js";
@@ -146,7 +147,7 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
     },
     addressHints: (request) =>
       definition.addressHints ? uses.during({ ...request }, () => definition.addressHints?.(request) ?? {}) : {},
-    ...(definition.describeQuery && { describeQuery: definition.describeQuery.bind(definition) }),
+    ...(definition.describeQuery && { describeQuery: () => withoutSecrets(String(definition.describeQuery?.())) }),
     ...(announce && { announce: announceWith(definition, announce, sessions, uses, clock, timeoutMs) }),
     [Symbol.asyncDispose]: () =>
       sessions.dispose(async () => {
