@@ -25,11 +25,13 @@ export { type ReadinessChecks, ReadinessGate } from "./sharding/hosts/readiness-
 export type { TroubledKey } from "./sharding/repairs/actor-failures.js";
 export {
   type EntityInspection,
+  fromSentInspection,
   hostsKey,
   type OperatedType,
   operatedTypes,
   type Repair,
   type SendRepair,
+  toSentInspection,
 } from "./sharding/repairs/entity-operations.js";
 export type { JobLock } from "./storage/index.js";
 export { NodeStorage, needsRelief } from "./storage/index.js";

@@ -72,6 +72,7 @@ describe("the program", () => {
     [["gret"], 'unknown command "gret"; did you mean greet?'],
     [["unheard-of"], 'unknown command "unheard-of"\n'],
     [["--loud"], "unknown option --loud"],
+    [["greet", "--constructor"], "unknown option --constructor"],
     [["greet", "--whon", "Ada"], "unknown option --whon; did you mean --whom?"],
     [["greet", "--who", "Ada"], "unknown option --who; did you mean --whom?"],
     [["greet", "--entirely-else"], "unknown option --entirely-else\n"],

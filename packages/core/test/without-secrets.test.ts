@@ -71,7 +71,8 @@ it.each(["a", "a.", "a:", "@", "://", "://a:", "://a: ", "key=", "key='", "key={
 
 it("a report loses its credentials at any depth, keeps its keys, and is not changed itself", () => {
   const reportWith = (login: string) => ({
-    types: [{ keys: ["user:ada@example.org", `rtsp://${login}@camera`], error: `${login}@db refused`, count: 1 }],
+    types: [{ keys: ["user:ada@example.org", "rtsp://me:mine@camera"], error: `${login}@db refused`, count: 1 }],
+    stores: [{ name: `redis://${login}@cache` }, { name: "user:ada@example.org" }],
   });
   const report = reportWith("me:hush");
   expect(redacted(report)).toEqual(reportWith("…"));

@@ -70,7 +70,7 @@ it("the errors of calls, alarms, workers and stores reach no report and no log l
     Promise.allSettled([orders.get("a").pay(), orders.get("a").remind(), stored.get("a").pay()]),
   );
   await world.clock.advance(5_000);
-  const texts = [JSON.stringify(a.cluster.explain()), formatLogLine({ reason: url }, url)];
+  const texts = [JSON.stringify(a.cluster.explain()), formatLogLine({ reason: url, key: url }, url)];
   for (const path of ["/explain", "/nodes", "/metrics", "/entity?type=order&key=a"])
     texts.push((await world.ask(a, path)).text);
   for (const text of texts) {

@@ -36,6 +36,7 @@ export type { TroubledKey } from "./repairs/actor-failures.js";
 export {
   type EntityInspection,
   type EntityOperations,
+  fromSentInspection,
   hostsKey,
   type InspectedAlarm,
   type OperatedType,
@@ -43,6 +44,7 @@ export {
   type RepairOptions,
   type SendOperations,
   type SendRepair,
+  toSentInspection,
 } from "./repairs/entity-operations.js";
 export { MovingCalls, type MovingPlace, MovingTarget } from "./routing/moving-calls.js";
 export { Shard } from "./shard.js";

@@ -41,7 +41,7 @@ export function readOptions(
       continue;
     }
     if (token.kind === "option-terminator") continue;
-    const spec = specs[token.name];
+    const spec = Object.hasOwn(specs, token.name) ? specs[token.name] : undefined;
     if (spec === undefined) throw new UsageError(`unknown option ${token.rawName}${suggestion(token.name, specs)}`);
     const what = spec.value === undefined ? token.rawName : `${token.rawName} ${spec.value}`;
     const wantsValue = spec.type === "string";

@@ -119,14 +119,16 @@ export function about(type: string, key: string): Pick<Finding, "command" | "ent
   return { entity: { type, key }, command: entityCommand(type, key) };
 }
 
-/** For POSIX shells. A key with characters that a terminal cannot show has escapes. */
+/** Characters that a terminal cannot show, and spaces other than the plain one, which a browser may replace in a copy. */
+const HIDDEN = /(?! )[\p{C}\p{Z}]/u;
+
+/** For POSIX shells. A key with hidden characters has escapes. */
 function entityCommand(type: string, key: string): string {
-  const isHidden = /[\p{C}\p{Zl}\p{Zp}]/u.test(key);
   const units = (text: string) =>
     text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
-  const needsEscapes = isHidden || key.startsWith("-") || type.startsWith("-");
+  const needsEscapes = HIDDEN.test(key) || key.startsWith("-") || type.startsWith("-");
   const word = (given: string) => {
-    const text = needsEscapes ? given.replace(/^-|[\\\p{C}\p{Zl}\p{Zp}]/gu, (found) => units(found).join("")) : given;
+    const text = needsEscapes ? given.replace(/^-|(?! )[\\\p{C}\p{Z}]/gu, (found) => units(found).join("")) : given;
     return /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
   };
   return `rollcall entity ${word(type)} ${word(key)}${needsEscapes ? " --escaped" : ""}`;

@@ -3,10 +3,12 @@ import { isActorError } from "@rollcall/cluster/actors";
 import { actorsOf } from "@rollcall/cluster/extension";
 import {
   type EntityInspection,
+  fromSentInspection,
   hostsKey,
   operatedTypes,
   type Repair,
   type SendRepair,
+  toSentInspection,
 } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { enumerate, excerpt, withoutSecrets } from "@rollcall/core/internal";
@@ -36,7 +38,8 @@ export async function operateHere(system: ClusterSystem, request: EntityRequest)
   const operations = operatedTypes(actorsOf(system)).get(type)?.operations;
   if (operations === undefined) return { error: { code: "UNKNOWN_TYPE", message: unknownType(system, type) } };
   try {
-    if (request.operation === "inspect") return { result: await operations.inspect(key, { values: request.values }) };
+    if (request.operation === "inspect")
+      return { result: toSentInspection(await operations.inspect(key, { values: request.values })) };
     if ("send" in request)
       return { result: await operations[request.operation](key, request.send, { force: request.force }) };
     const { alarm, force, operation } = request;
@@ -75,7 +78,8 @@ export function explainOldHost(
 /** @throws ManagementError */
 export function resultOf(response: EntityResponse): EntityInspection | boolean {
   if ("error" in response) throw new ManagementError(response.error.code, response.error.message);
-  return response.result;
+  const { result } = response;
+  return typeof result === "boolean" ? result : fromSentInspection(result);
 }
 
 function unknownType(system: ClusterSystem, type: string): string {

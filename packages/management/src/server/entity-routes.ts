@@ -37,7 +37,8 @@ export const ENTITY_ROUTES: readonly Route[] = [
         options.log("warn", { type, key, ...clientOf(request) }, "a client reads the values of an entity");
       }
       const report = (await nodes.operate({ operation: "inspect", type, key, values })) as EntityReport;
-      return { report, verbatim: { values: report.values } };
+      // Repairs need the exact names of the alarms.
+      return { report, verbatim: { alarms: report.alarms, values: report.values } };
     },
   },
   ...REPAIRS.map(([operation, path, answers]): Route => {

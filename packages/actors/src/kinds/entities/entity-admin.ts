@@ -1,7 +1,15 @@
 import { describeThrown, wallTime } from "@rollcall/core";
 import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { DistributedActor, Refusal, titleOf } from "../../kernel/index.js";
-import type { EntityInspection, InspectedAlarm, Repair, SendRepair, Shard, ShardGroup } from "../../sharding/index.js";
+import {
+  type EntityInspection,
+  type InspectedAlarm,
+  type Repair,
+  type SendRepair,
+  type Shard,
+  type ShardGroup,
+  toSentInspection,
+} from "../../sharding/index.js";
 import {
   alarmOf,
   BACKGROUND_ALARM,
@@ -59,7 +67,7 @@ export class EntityAdmin extends DistributedActor.with(
     const { cell } = activation ?? {};
     const resting = exists || shard.states.has(name) ? "passivated" : exists === undefined ? "unknown" : "absent";
     const isStarting = cell?.current === "onStart" && cell.runningMs !== undefined;
-    return {
+    return toSentInspection({
       type,
       key: keyOf(type, name),
       owner: group.services.node.self.toString(),
@@ -70,7 +78,7 @@ export class EntityAdmin extends DistributedActor.with(
       lastError: group.troubles.lastErrorOf(name),
       ...holdings,
       ...(withValues && { values }),
-    };
+    });
   }
 
   restart(name: string, force: boolean): Promise<boolean> {

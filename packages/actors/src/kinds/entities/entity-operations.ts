@@ -1,12 +1,13 @@
 import { checkOptionNames, describeValue } from "@rollcall/core";
 import { ActorError, isActorError } from "../../kernel/index.js";
-import type {
-  EntityInspection,
-  EntityOperations,
-  Repair,
-  RepairOptions,
-  SendOperations,
-  SendRepair,
+import {
+  type EntityInspection,
+  type EntityOperations,
+  fromSentInspection,
+  type Repair,
+  type RepairOptions,
+  type SendOperations,
+  type SendRepair,
 } from "../../sharding/index.js";
 import { nameOf } from "./shards/entity-name.js";
 
@@ -42,7 +43,7 @@ export function operationsOf(type: string, askOwner: AskOwner): EntityOperations
   return {
     async inspect(key, options = {}) {
       checkOptionNames("inspect", options, ["values"], invalid);
-      return (await ask("inspect", key, options.values === true)) as EntityInspection;
+      return fromSentInspection((await ask("inspect", key, options.values === true)) as EntityInspection);
     },
     restart: (key, options = {}) => repair("restart", key, options),
     fireAlarm: (key, name, options = {}) => repair("fireAlarm", key, options, name),

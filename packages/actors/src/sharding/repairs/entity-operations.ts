@@ -94,6 +94,19 @@ export interface InspectedAlarm {
   readonly task?: { readonly name: string; readonly runningMs?: number | undefined };
 }
 
+/** An inspection on its way to another node. */
+export type SentInspection = EntityInspection & { readonly valuesJson?: string };
+
+/** A stored value can have the name `__proto__`, which nodes refuse as a key. The values then travel as JSON. */
+export function toSentInspection(inspection: EntityInspection): SentInspection {
+  const { values = {}, ...rest } = inspection;
+  return Object.hasOwn(values, "__proto__") ? { ...rest, valuesJson: JSON.stringify(values) } : inspection;
+}
+
+export function fromSentInspection({ valuesJson, ...inspection }: SentInspection): EntityInspection {
+  return valuesJson === undefined ? inspection : { ...inspection, values: JSON.parse(valuesJson) };
+}
+
 /** A type that a node hosts or calls. */
 export interface OperatedType {
   readonly operations: EntityOperations & SendOperations;

@@ -1,0 +1,85 @@
+import { execFileSync } from "node:child_process";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { topic } from "@rollcall/topics";
+import { Registry } from "prom-client";
+import { expect, it } from "vitest";
+import { about } from "../src/findings/keys.js";
+import { WITH_TOKEN } from "./support/ask.js";
+import { ManagedCluster } from "./support/world.js";
+
+/** What end users may type. */
+const NAMES = [
+  "__proto__",
+  "constructor",
+  "toJSON",
+  "Ada  Lovelace ",
+  "Ada\u00a0Lovelace",
+  "one\r\ntwo",
+  `it's "$HOME" \\u0041`,
+  "--erase",
+  "rtsp://me:hush@camera",
+  "https://shop.example/?token=1",
+];
+
+class Cart extends DistributedActor.with("fill", "fail") {
+  fill(name: string): void {
+    this.context.storage.set(name, 1);
+    this.context.storage.setAlarm(name, Math.ceil(this.context.now()));
+  }
+
+  fail(): never {
+    throw new Error("no prices");
+  }
+
+  onAlarm(): never {
+    this.fail();
+  }
+}
+
+it.each(NAMES)("the reports of all nodes have the key, alarm and value %j as it is", async (name) => {
+  await using world = new ManagedCluster();
+  const nodes = await world.form(3);
+  const [host, , outsider] = nodes;
+  for (const node of nodes) world.manage([node], { metrics: { registry: new Registry() } });
+  const carts = entities(host).host("cart", { actor: Cart, store: world.storeOf(host), exposeValues: true });
+  await world.clock.settle(Promise.allSettled([carts.get(name).fill(name), carts.get(name).fail()]));
+  await world.clock.advance(5_000);
+
+  const query = new URLSearchParams({ type: "cart", key: name, values: "true" });
+  for (const node of [host, outsider]) {
+    const { report } = await world.ask(node, `/entity?${query}`, { headers: WITH_TOKEN });
+    expect(report).toMatchObject({ key: name, alarms: [{ name }] });
+    expect(Object.entries(report.values)).toEqual([[name, 1]]);
+    expect((await world.ask(node, "/keys")).report.types).toMatchObject([{ failing: [{ key: name }] }]);
+    expect(await world.findings(node)).toContainEqual(expect.objectContaining(about("cart", name)));
+    expect((await world.ask(node, "/metrics")).status).toBe(200);
+  }
+});
+
+it.each([...NAMES, "\ud800"])("a topic named %j does not break the reports that other nodes ask for", async (name) => {
+  await using world = new ManagedCluster();
+  const [a, b] = await world.form(2);
+  for (const node of [a, b]) world.manage([node], { metrics: { registry: new Registry() } });
+  topic(a, name).subscribe();
+  await world.clock.advance(5_000);
+
+  const { nodes } = (await world.ask(b, "/nodes")).report;
+  const { report } = await world.ask(b, `/explain?node=${a.cluster.self.address}`);
+  const { explanation } = nodes.find(({ node }: { node: string }) => node === String(a.cluster.self));
+  for (const { actors } of [report, explanation, a.cluster.explain()]) {
+    const { more, topics } = actors.extensions.topics;
+    expect([Object.keys(topics), more]).toEqual(name === "__proto__" ? [[], 1] : [[name], 0]);
+  }
+  expect((await world.ask(a, "/metrics")).status).toBe(200);
+});
+
+it.skipIf(process.platform === "win32").each(NAMES)("a shell reads the command for the key %j as that key", (key) => {
+  // Browsers copy a no-break space as a space.
+  const copied = about("cart", key).command?.replaceAll("\u00a0", " ");
+  const printed = execFileSync("sh", ["-c", `rollcall() { printf '%s\\0' "$@"; }; ${copied}`], { encoding: "utf8" });
+  const [, , word = "", flag] = printed.split("\0");
+  const unescaped = word.replace(/\\u(.{4})/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
+  expect(word).not.toMatch(/^-/);
+  expect(flag === "--escaped" ? unescaped : word).toBe(key);
+});
