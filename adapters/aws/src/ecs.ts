@@ -56,7 +56,7 @@ class EcsTasks implements Source {
     const instances: InstanceLike[] = [];
     let unmapped = 0;
     for (const task of tasks) {
-      const id = String(task.taskArn).replace(/.*\//, "");
+      const id = String(task.taskArn).replace(/^.*\//, "");
       const own = interfaceAddress(task);
       const host = own ?? hosts.get(String(task.containerInstanceArn));
       const mapped = own === undefined ? boundPort(task, port) : port;

@@ -28,7 +28,7 @@ const AFTER_RUN_MS = 3_000;
 /** Maximum length of the output in a message, in characters. */
 const EXCERPT = 400;
 /** The value of an argument or a variable whose name says that it is secret. */
-const SECRET = /(?:(?:key|pass|secret|token)[\w-]*(?:[=\n]|: *)|bearer )["']?([^\s"']{6,})/gi;
+const SECRET = /(?:(?:key|pass|secret|token)[\w-]{0,200}(?:[=\n]|: *)|bearer )["']?([^\s"']{6,})/gi;
 
 /**
  * Runs a program at intervals, without a shell, and lists what it prints. It cannot announce.

@@ -150,7 +150,7 @@ export function toPostgresError(thrown: unknown, { name, address, table }: Serve
     code = "",
     routine = "",
   } = Object(thrown) as Partial<Record<"message" | "code" | "routine", string>>;
-  const detail = (message || code || String(thrown)).replace(/[.\s]+$/, "");
+  const detail = (message || code || String(thrown)).replace(/(?<![.\s])[.\s]+$/, "");
   const [, kind, advice] = RULES.find(([pattern]) => pattern.test(`${code} ${detail} ${routine}`.trim())) as Rule;
   const parts: Record<string, string> = {
     $GRANT: table.grantSql,

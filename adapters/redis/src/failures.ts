@@ -45,7 +45,7 @@ const SENTINEL_RULES: readonly Rule[] = [
   [/no valid master|None of the sentinels|max retries|ECONNREFUSED|isn't writeable/, "UNAVAILABLE", NO_PRIMARY],
 ];
 
-const withoutArguments = (message: string) => message.replace(/(, with args.*|[.?\s]+)$/s, "");
+const withoutArguments = (message: string) => message.replace(/(, with args.*|(?<![.?\s])[.?\s]+)$/s, "");
 
 /**
  * Describes an error of a client. The cause has only its message and code, because the errors of ioredis have the

@@ -38,7 +38,7 @@ export function notUsable({ file, name }: ListFileOptions, cause: unknown): Disc
 
 /** Whether the writer may not have finished the text. */
 export function looksCutOff(text: string, options: ListFileOptions): boolean {
-  return formatOf(text, options) === "json" ? !isJson(text, options.maxBytes) : !/[\r\n]\s*$/.test(text);
+  return formatOf(text, options) === "json" ? !isJson(text, options.maxBytes) : !/[\r\n][^\S\r\n]*$/.test(text);
 }
 
 function formatOf(text: string, { file, format = "auto", maxBytes }: ListFileOptions): "json" | "lines" | "yaml" {

@@ -98,6 +98,7 @@ export { type Random, shuffled, systemRandom } from "./runtime/random.js";
 export { scheduleTimeout } from "./runtime/timeout.js";
 export { describeThrown, describeValue } from "./text/describe.js";
 export { nearestNames } from "./text/nearest-names.js";
-export { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "./text/secrets.js";
+export { decodeText, fileError, looksSecret, secretText, secretTexts } from "./text/secrets.js";
+export { hasUnencodedPassword } from "./text/url-secrets.js";
 export type { AdapterDescription, AdapterUrl, UrlContext, UrlOptionType } from "./url/adapter-description.js";
 export { backendFromUrl, discoveryFromUrl } from "./url/from-url.js";

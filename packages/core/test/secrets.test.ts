@@ -1,7 +1,16 @@
 import { readFile } from "node:fs/promises";
 import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
-import { decodeText, fileError, hasUnencodedPassword, looksSecret, secretText, secretTexts } from "../src/index.js";
+import {
+  decodeText,
+  describeValue,
+  fileError,
+  hasUnencodedPassword,
+  looksSecret,
+  parseEndpoint,
+  secretText,
+  secretTexts,
+} from "../src/index.js";
 
 const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le");
 
@@ -137,4 +146,11 @@ it.each([
   "http://localhost:12/hush@[fd00::7]:8500",
 ])("the @ in %s can end a password", (url) => {
   expect(hasUnencodedPassword(url)).toBe(true);
+});
+
+// With quadratic time, each would take many minutes.
+it.each(["x", "1", ":", "//"])("a megabyte of %j is described and refused without stalling the process", (part) => {
+  const text = part.repeat(1_000_000);
+  expect(describeValue(text)).toBe(`"${text.slice(0, 59)}…`);
+  expect(() => parseEndpoint(text)).toThrow(/^".{300}…" is not an endpoint/);
 });

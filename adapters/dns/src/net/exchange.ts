@@ -74,7 +74,7 @@ export function exchange<T>(signal: AbortSignal, open: (settling: Settling<T>) =
  */
 export const udpExchange: SendMessage = ({ host, port }, message, accept, signal) =>
   exchange(signal, ({ resolve, when }) => {
-    const socket = createSocket(isIPv6(host.replace(/%.*$/, "")) ? "udp6" : "udp4");
+    const socket = createSocket(isIPv6(host.replace(/%.*/s, "")) ? "udp6" : "udp4");
     socket.on(
       "error",
       when(() => {}),

@@ -68,7 +68,7 @@ export function parseResolvConf(text: string): ResolverConfig {
       .split(/\s+/);
     switch (keyword) {
       case "nameserver":
-        if (isIP(words[0]?.replace(/%.*$/, "") ?? "") > 0) servers.push({ host: words[0] as string, port: DNS_PORT });
+        if (isIP(words[0]?.replace(/%.*/s, "") ?? "") > 0) servers.push({ host: words[0] as string, port: DNS_PORT });
         else unreadable.push(JSON.stringify(words.join(" ")));
         break;
       // The last of the two keywords counts.

@@ -80,7 +80,7 @@ export function cancellation({ compactRevision, cancelReason }: WatchAnswer): Gr
   if (compactRevision > 0) {
     return new GrpcError(STATUS.OUT_OF_RANGE, `the changes before revision ${compactRevision} were compacted`);
   }
-  const [, reason = cancelReason] = /desc = (.*)$/.exec(cancelReason) ?? [];
+  const [, reason = cancelReason] = /desc = (.*)/s.exec(cancelReason) ?? [];
   return new GrpcError(STATUS.UNAVAILABLE, `the server cancelled the watch: ${reason || "it gave no reason"}`);
 }
 

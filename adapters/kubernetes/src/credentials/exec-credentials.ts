@@ -11,7 +11,7 @@ const GIVEN = /^(?:-[\w-]*(?:secret|password|token|key)[=\n]|\w*(?:secret|passwo
 const PEM = /-----BEGIN.*?(-----END[^-]*-----|$)/gs;
 /** A value after its label. `token: …` is more often the start of a cause. */
 const LABELLED =
-  /((?:secret|password|token|key)\w*(?:=|": *)|(?:secret|password): +|bearer +|: basic +)("[^"]*"|\S+)/gi;
+  /((?:secret|password|token|key)\w{0,500}(?:=|": *)|(?:secret|password): +|bearer +|: basic +)("[^"]*"|\S+)/gi;
 /** A key whose slashes or dashes keep `looksSecret` from recognising it. */
 const KEY = /^(?=.*[A-Z])(?=.*\d)\w[\w/+=~.-]{30}/;
 

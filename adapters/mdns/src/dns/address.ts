@@ -35,5 +35,5 @@ export function isWildcard(address: string): boolean {
 
 /** The address without its zone, which has a meaning only on this machine. */
 export function withoutZone(address: string): string {
-  return address.replace(/%.*$/, "");
+  return address.replace(/%.*/s, "");
 }

@@ -54,7 +54,11 @@ const RULES: readonly Rule[] = [
   ],
   [/ENOENT|ERR_OSSL|PEM routines/, "MISCONFIGURED", "A file in the option url, or a certificate or key, is unusable"],
   [/altnames/, "MISCONFIGURED", "Use a host that is in the certificate, or set tls.servername"],
-  [/alert.*certificate/, "UNAUTHENTICATED", "The server requires another client certificate. Set tls.cert and tls.key"],
+  [
+    /alert.{0,100}certificate/,
+    "UNAUTHENTICATED",
+    "The server requires another client certificate. Set tls.cert and tls.key",
+  ],
   [
     /certificate/,
     "MISCONFIGURED",
@@ -111,7 +115,7 @@ export function toMongodbError(thrown: unknown, name: string, address: string): 
   // Keep only the name and the collection of a refused command, because the rest can quote documents.
   const detail = String(message)
     .replace(/(to execute command) \{ (\w+): ("[^"]*").*/s, "$1 $2 on $3")
-    .replace(/[.\s]+$/, "");
+    .replace(/(?<![.\s])[.\s]+$/, "");
   const all = `${code} ${kind} ${detail}`;
   const matches = (text: string) => RULES.find(([pattern]) => pattern.test(text)) as Rule;
   const hasNoPrimary = reason?.type === "ReplicaSetNoPrimary" && detail.startsWith("Server selection");

@@ -129,7 +129,7 @@ export function toMysqlError(
   // Other messages of the server can quote a key or a state.
   const isSafe = isOfLogin || !isOfServer || (rule !== REJECTED && rule !== UNKNOWN);
   const what = isOfData ? "A record was rejected" : "The request failed";
-  const detail = isSafe ? (message || code).replace(/[.\s]+$/, "") : `${what} with error ${errno}`;
+  const detail = isSafe ? (message || code).replace(/(?<![.\s])[.\s]+$/, "") : `${what} with error ${errno}`;
   const advice = rule[2]?.replace("$GRANT", tables.grantSql).replace("$TABLES", tables.statements.join("; "));
   const cause = Object.assign(new Error(detail), code && { code });
   const error = new DiscoveryError(rule[1], `${name}: ${address}: ${detail}.${advice ? ` ${advice}.` : ""}`, {

@@ -5,7 +5,7 @@ import { clean } from "./written-entry.js";
 const MAX_COLUMNS = 16_384;
 const SEPARATORS = ["\t", ";", ",", "|"];
 /** A comment, a border, a fence of Markdown, or Excel's line that names the separator. `#,` is a column of row numbers. */
-const NO_ROW = /^\s*(#(?! ?[,;|]|\t|\d+(?![\d.])|N\/A|[A-Z]+[!?])|[-=+|:\s]*$|```\w*$|"?sep=.?"?\s*$)/;
+const NO_ROW = /^\s*(?!\s)(#(?! ?[,;|]|\t|\d+(?![\d.])|N\/A|[A-Z]+[!?])|[-=+|:\s]*$|```\w*$|"?sep=.?"?\s*$)/;
 
 export interface Line {
   readonly text: string;

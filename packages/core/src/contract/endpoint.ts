@@ -1,3 +1,4 @@
+import { cutShort, MAX_MESSAGE } from "../text/words.js";
 import { DiscoveryError } from "./discovery-error.js";
 
 /** A host and a port. */
@@ -20,8 +21,7 @@ const ENDPOINT = /^(?:\[([^\]]*)\]|([^:[\]]*))(?::([^:]*))?$/;
  */
 export function parseEndpoint(text: string, defaultPort?: number): Endpoint {
   const fail = (why: string): never => {
-    // Hides credentials, in case the text is a URL.
-    const shown = JSON.stringify(text.replace(/(\/\/|:(?!\/\/)).*@/s, "$1…@"));
+    const shown = JSON.stringify(cutShort(withoutLogin(text), MAX_MESSAGE));
     const what = `${shown} is not an endpoint: ${why}; write host:port or [v6]:port.`;
     throw new DiscoveryError("INVALID_ENDPOINT", what);
   };
@@ -34,6 +34,12 @@ export function parseEndpoint(text: string, defaultPort?: number): Endpoint {
   if (!(v6 === undefined ? isHost(name) : isIPv6(v6))) return fail("its host is not a name or IP address");
   const port = /^[1-9]\d*$/.test(portText) ? Number(portText) : 0;
   return isPort(port) ? { host: v6 ?? name, port } : fail("it has no port from 1 to 65535");
+}
+
+/** Hides credentials, in case the string is a URL. */
+function withoutLogin(text: string): string {
+  const end = text.lastIndexOf("@") + 1;
+  return text.slice(0, end).replace(/(\/\/|:(?!\/\/)).*/s, "$1…@") + text.slice(end);
 }
 
 /**

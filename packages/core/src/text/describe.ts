@@ -1,4 +1,5 @@
 import { looksSecret } from "./secrets.js";
+import { cutShort } from "./words.js";
 
 const MAX_SHOWN = 60;
 
@@ -11,12 +12,12 @@ export function describeValue(value: unknown): string {
   if (Array.isArray(value)) return `a list of ${value.length}`;
   const isObject = typeof value === "object" && value !== null;
   const text = isObject ? `an object with ${Object.keys(value).join(", ") || "nothing"}` : plain(value);
-  return text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN)}…` : text;
+  return cutShort(text, MAX_SHOWN);
 }
 
 function plain(value: unknown): string {
   if (typeof value !== "string") return String(value);
-  return looksSecret(value) ? `a string of ${value.length} characters` : JSON.stringify(value);
+  return looksSecret(value) ? `a string of ${value.length} characters` : JSON.stringify(value.slice(0, MAX_SHOWN));
 }
 
 /** Maximum length of a description, in characters. */
@@ -33,8 +34,7 @@ const MAX_DEPTH = 4;
  */
 export function describeThrown(thrown: unknown): string {
   try {
-    const text = read(thrown, MAX_DEPTH) || "an error without a description";
-    return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}…` : text;
+    return cutShort(read(thrown, MAX_DEPTH) || "an error without a description", MAX_LENGTH);
   } catch {
     return "something that cannot be read";
   }

@@ -1,10 +1,9 @@
-/** File contents, PEM, URLs with credentials, JWTs, UUIDs and random keys. */
+/** File contents, PEM, JWTs, UUIDs and random keys. */
 const SECRETS = [
   /[\r\n\0]|-----BEGIN/,
-  /(:|\/\/).*@/,
   /eyJ[\w-]{8}/,
   /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/i,
-  /(?=[a-z+=]*\d)(?=[\d+=]*[a-z])[a-z\d+=]{16}/i,
+  /(?<![a-z\d+=])(?=[a-z+=]*\d)(?=[\d+=]*[a-z])[a-z\d+=]{16}/i,
 ];
 
 /**
@@ -12,29 +11,9 @@ const SECRETS = [
  * password cannot be recognised. If an option can contain one, show nothing.
  */
 export function looksSecret(text: string): boolean {
-  return SECRETS.some((secret) => secret.test(text));
-}
-
-/** An authority that is not the start of credentials: an IP address, `localhost`, or a domain without user and port. */
-export const SERVER = /^((.*@)?([\d.]{7,}|\[.+\]|localhost)(:\d+)?|[^:@]+\.[^:@]+)$/;
-
-/**
- * Whether a URL may have a `/`, `?` or `#` in its credentials. A URL parser ends the authority there: it takes the user
- * and the start of the password for the server, which messages show. An `@` in the value of a query parameter is valid,
- * and so is one in the path of a server that cannot be a user. `a:12/b@c/d` has two readings, and counts as a password.
- */
-export function hasUnencodedPassword(url: string): boolean {
-  const [, authority = "", rest = url] = /^.*?:(?:\/\/([^/?#]*))?(.*)/s.exec(url) ?? [];
-  const hasOneReading = SERVER.test(authority) && !/^[^?]*:[^?]*@|@[^/?]*:\d+([/?]|$)/.test(rest);
-  return !hasOneReading && /^[^?]*@[^?]*[:/]|[?&][^=]*@|#.*@/.test(rest);
-}
-
-/** A URL without user and query, for messages. If an `@` in its path can end a password, only the rest is shown. */
-export function shownUrl(url: string): string {
-  const bare = url.replace(/\?.*/s, "");
-  return hasUnencodedPassword(`${bare}/`)
-    ? bare.replace(/(^\w+:\/\/)?.*@/s, "$1…@")
-    : bare.replace(/(^|\/\/)[^/]*@/, "$1");
+  const beforeLastAt = text.slice(0, text.lastIndexOf("@") + 1);
+  const hasLogin = /:|\/\//.test(beforeLastAt);
+  return hasLogin || SECRETS.some((secret) => secret.test(text));
 }
 
 /**
@@ -55,7 +34,7 @@ export function decodeText(contents: string | Uint8Array): string {
  */
 export function secretText(given: string | Uint8Array): string {
   const text = decodeText(given);
-  return /^\s*[\r\n]|[\r\n]\s*$/.test(text) ? text.trim() : text;
+  return /^\s*[\r\n]|[\r\n][^\S\r\n]*$/.test(text) ? text.trim() : text;
 }
 
 /** Applies {@link secretText} to all strings in an object, such as the certificates, key and passphrase for TLS. */

@@ -1,4 +1,4 @@
-import { SERVER } from "./secrets.js";
+import { SERVER } from "./url-secrets.js";
 
 // Messages can quote the input of strangers, so each pattern takes linear time: a repetition is bounded, or consumes
 // what it has scanned, or ends where the next attempt can begin.

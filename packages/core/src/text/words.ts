@@ -2,7 +2,7 @@
 
 /** `host:port` of `system@host:port#id`. Other texts stay as they are. */
 export function addressOf(node: string): string {
-  return node.slice(node.lastIndexOf("@") + 1).replace(/#.*$/, "");
+  return node.slice(node.lastIndexOf("@") + 1).replace(/#.*/s, "");
 }
 
 /** `1 member`, `2 members`, `1,200 calls`. */
@@ -45,8 +45,16 @@ export const MAX_MESSAGE = 300;
 /** Line breaks, the escapes of terminals, and characters that reverse the text after them. */
 const CONTROLS = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 
-/** A string of the application as one line of limited length. */
+/** A string of the application as one line of limited length. The result is a copy, so a table can keep it. */
 export function excerpt(text: string, atMost = MAX_NAME): string {
-  const characters = [...text.replace(CONTROLS, " ").trim()];
+  const line = text.replace(CONTROLS, " ").trim();
+  // A character takes up to two code units.
+  const characters = [...line.slice(0, 2 * atMost + 1)];
   return characters.length > atMost ? `${characters.slice(0, atMost).join("")}…` : characters.join("");
+}
+
+/** Cuts a string that has more than `atMost` code units, and marks the cut. */
+export function cutShort(text: string, atMost: number): string {
+  // `join` makes a copy. A slice, also inside a template, would keep the whole string in memory.
+  return text.length > atMost ? [text.slice(0, atMost), "…"].join("") : text;
 }

@@ -1,5 +1,5 @@
 /** Each part of a URL is used or refused, in any order, and no message repeats what could be a secret. */
-import { hasUnencodedPassword } from "../text/secrets.js";
+import { hasUnencodedPassword } from "../text/url-secrets.js";
 import type { AdapterDescription, AdapterUrl } from "./adapter-description.js";
 import { checkServers, pathBetweenServers, readAuthority, withoutRepeatedScheme } from "./authority.js";
 import { readParameters } from "./parameters.js";

@@ -1,5 +1,5 @@
 import { formatEndpoint, parseEndpoint } from "../contract/endpoint.js";
-import { shownUrl } from "../text/secrets.js";
+import { shownUrl } from "../text/url-secrets.js";
 import type { AdapterUrl } from "./adapter-description.js";
 import { invalidUrl } from "./url-text.js";
 

@@ -1,4 +1,5 @@
 import { checkOptionNames, describeValue, parseEndpoint } from "@rollcall/core";
+import { cutShort, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { ActorError } from "../errors/actor-error.js";
 import { invalidInput } from "../errors/bad-input.js";
@@ -37,7 +38,7 @@ export type ToNode = (id: string, host: string, port: number) => UniqueNode;
 
 /** @throws ActorError `INVALID_ID` if the text is not the id of an actor of the system */
 export function parseActorId(text: string, system: string, toNode: ToNode): ActorId {
-  const [, named, address, incarnation, name] = /^([^@]+)@(.+)#([0-9a-f]{16})\/(.+)$/.exec(text) ?? [];
+  const [, named, address, incarnation, name] = /^([^@]+)@([^#]+)#([0-9a-f]{16})\/(.+)$/.exec(text) ?? [];
   try {
     if (named !== system) throw new Error(`it does not belong to the system ${system}`);
     if (!isActorName(name)) throw new Error("the name is missing");
@@ -45,7 +46,7 @@ export function parseActorId(text: string, system: string, toNode: ToNode): Acto
     return new ActorId(toNode(incarnation ?? "", host, port), name);
   } catch (cause) {
     const wanted = "the id of an actor, system@host:port#incarnation/name";
-    const message = `${JSON.stringify(text)} is not ${wanted}: ${(cause as Error).message}.`;
+    const message = `${JSON.stringify(cutShort(String(text), MAX_MESSAGE))} is not ${wanted}: ${(cause as Error).message}.`;
     throw new ActorError("INVALID_ID", message, { cause });
   }
 }

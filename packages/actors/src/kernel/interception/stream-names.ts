@@ -10,6 +10,6 @@ export function streamSourceName(number: number, { actorClass, method }: Stream)
 
 /** Undefined for other actors, and for the streams of older nodes. */
 export function streamOf(actor: string): Stream | undefined {
-  const match = /^StreamSource-\d+:(.*)\.(.+)$/.exec(actor);
+  const match = /^StreamSource-\d+:(.*)\.(.+)$/s.exec(actor);
   return match === null ? undefined : { actorClass: match[1] as string, method: match[2] as string };
 }

@@ -90,7 +90,7 @@ export function readSystem(option: string, value: unknown): string {
 /** @throws UsageError */
 export function readTypes(value: unknown): string[] | undefined {
   if (value === undefined) return undefined;
-  const types = `${value}`.trim().split(/\s*,\s*/);
+  const types = `${value}`.split(",").map((type) => type.trim());
   if (types.some((type) => ![ENTITY_TYPE, WORKER_TYPE, SINGLETON_TYPE].some((kind) => kind.test(type)))) {
     throw new UsageError("--types has to be a list such as cart,singleton/billing,job; job stands for all jobs");
   }

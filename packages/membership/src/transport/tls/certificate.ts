@@ -3,7 +3,7 @@ import { isIPv6 } from "node:net";
 import type { CertificateExplanation } from "../tls-settings.js";
 
 /** One name of a list. A name with special characters is quoted, as in JSON. */
-const NAME = /([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
+const NAME = /([A-Za-z ]{1,40}):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/g;
 
 /** The alternative names of a certificate, as `DNS:a.example`, `IP:10.0.0.7`, `URI:spiffe://…`, `email:…`. */
 export function subjectNames(certificate: X509Certificate): string[] {

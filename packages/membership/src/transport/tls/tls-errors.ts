@@ -85,7 +85,7 @@ export function nameFault(socket: TLSSocket, mismatch: Error): CertificateFault 
 const PLAINTEXT =
   /^ERR_SSL_(WRONG_VERSION_NUMBER|HTTP_REQUEST|HTTPS_PROXY_REQUEST|PACKET_LENGTH_TOO_LONG|BAD_RECORD_TYPE)$/;
 const VERSION = /^ERR_SSL_(UNSUPPORTED_PROTOCOL|TLSV1_ALERT_PROTOCOL_VERSION|VERSION_TOO_LOW|UNKNOWN_PROTOCOL)$/;
-const REFUSED = /^ERR_SSL_\w+_ALERT_(\w*(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)\w*)$/;
+const REFUSED = /^ERR_SSL_\w{1,40}_ALERT_(\w{0,40}(CERTIFICATE|UNKNOWN_CA|ACCESS_DENIED)\w{0,40})$/;
 
 /** The error for a failed TLS handshake. @param peer the address of the other side */
 export function handshakeError(cause: NodeJS.ErrnoException | undefined, peer: string, we: Side): ClusterError {

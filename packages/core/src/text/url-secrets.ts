@@ -1,0 +1,23 @@
+// These patterns backtrack. Give them only URLs from the configuration, or strings of a limited length.
+
+/** An authority that is not the start of credentials: an IP address, `localhost`, or a domain without user and port. */
+export const SERVER = /^((.*@)?([\d.]{7,}|\[.+\]|localhost)(:\d+)?|[^:@]+\.[^:@]+)$/;
+
+/**
+ * Whether a URL may have a `/`, `?` or `#` in its credentials. A URL parser ends the authority there: it takes the user
+ * and the start of the password for the server, which messages show. An `@` in the value of a query parameter is valid,
+ * and so is one in the path of a server that cannot be a user. `a:12/b@c/d` has two readings, and counts as a password.
+ */
+export function hasUnencodedPassword(url: string): boolean {
+  const [, authority = "", rest = url] = /^.*?:(?:\/\/([^/?#]*))?(.*)/s.exec(url) ?? [];
+  const hasOneReading = SERVER.test(authority) && !/^[^?]*:[^?]*@|@[^/?]*:\d+([/?]|$)/.test(rest);
+  return !hasOneReading && /^[^?]*@[^?]*[:/]|[?&][^=]*@|#.*@/.test(rest);
+}
+
+/** A URL without user and query, for messages. If an `@` in its path can end a password, only the rest is shown. */
+export function shownUrl(url: string): string {
+  const bare = url.replace(/\?.*/s, "");
+  return hasUnencodedPassword(`${bare}/`)
+    ? bare.replace(/(^\w+:\/\/)?.*@/s, "$1…@")
+    : bare.replace(/(^|\/\/)[^/]*@/, "$1");
+}
