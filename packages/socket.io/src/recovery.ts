@@ -1,3 +1,4 @@
+import { hashText } from "@rollcall/cluster/internal";
 import type { Clock } from "@rollcall/core";
 import type { Session } from "socket.io-adapter";
 import type { EventPacket } from "./event-packet.js";
@@ -7,6 +8,8 @@ import type { Selection } from "./message.js";
 const MAX_EVENTS = 100_000;
 const MAX_SESSIONS = 100_000;
 const MAX_ROOMS = 100_000;
+/** The same for the size of the events, and for the names of the sessions' rooms. A character counts as a byte. */
+const MAX_BYTES = 64 * 2 ** 20;
 /** In place of a room: all clients. */
 const ALL = Symbol("all");
 
@@ -18,6 +21,13 @@ interface KeptEvent extends Pick<Selection, "rooms" | "except"> {
   readonly server: string;
   readonly number: number;
   readonly packet: EventPacket;
+  readonly bytes: number;
+}
+
+interface KeptSession {
+  readonly session: SessionToPersist;
+  readonly lostAt: number;
+  readonly bytes: number;
 }
 
 /** What the server of a client's last connection tells the next one. */
@@ -37,12 +47,14 @@ export class Recovery {
   readonly #clock: Clock;
   readonly #maxMs: number;
   #events: KeptEvent[] = [];
+  #eventBytes = 0;
   readonly #seen = new Map<string, number>();
-  readonly #sessions = new Map<string, { readonly session: SessionToPersist; readonly lostAt: number }>();
+  readonly #sessions = new Map<string, KeptSession>();
+  #sessionBytes = 0;
   /** By socket id: the restored sessions whose sockets are not connected yet, with the number of events at that time. */
   readonly #resuming = new Map<string, Pick<SessionTransfer, "session" | "seen"> & { readonly kept: number }>();
-  /** By room, oldest first: the last event that is not kept any more. */
-  readonly #forgotten = new Map<string | symbol, { readonly offset: string; readonly order: number }>();
+  /** By {@link keyOf} a room, oldest first: the last event that is not kept any more. */
+  readonly #forgotten = new Map<number | symbol, { readonly offset: string; readonly order: number }>();
   #forgottenCount = 0;
   #lastNumber = 0;
   #kept = 0;
@@ -63,23 +75,29 @@ export class Recovery {
     const at = this.#clock.now();
     this.#seen.set(server, number);
     this.#kept++;
-    this.#events.push({ at, server, number, rooms, except, packet });
+    const bytes = sizeOf(packet.encoded) + sizeOf(rooms) + sizeOf(except);
+    this.#events.push({ at, server, number, rooms, except, packet, bytes });
+    this.#eventBytes += bytes;
     const [first] = this.#events;
     // Removes many at once, because that copies the others.
-    if (this.#events.length > 2 * MAX_EVENTS || (first !== undefined && first.at < at - 2 * this.#maxMs))
-      this.#prune(at);
+    const isFull = this.#events.length > 2 * MAX_EVENTS || this.#eventBytes > 1.25 * MAX_BYTES;
+    if (isFull || (first !== undefined && first.at < at - 2 * this.#maxMs)) this.#prune(at);
   }
 
   #prune(now: number): void {
-    const events = this.#events;
-    this.#events = events.slice(-MAX_EVENTS).filter(({ at }) => at >= now - this.#maxMs);
-    for (const { number, rooms, server } of events.slice(0, events.length - this.#events.length)) {
+    let removed = 0;
+    for (const { at, bytes, number, rooms, server } of this.#events) {
+      const fits = this.#events.length - removed <= MAX_EVENTS && this.#eventBytes <= MAX_BYTES;
+      if (fits && at >= now - this.#maxMs) break;
+      removed++;
+      this.#eventBytes -= bytes;
       const forgotten = { offset: `${server}.${number}`, order: ++this.#forgottenCount };
-      for (const room of rooms.length === 0 ? [ALL] : rooms) {
+      for (const room of rooms.length === 0 ? [ALL] : rooms.map(keyOf)) {
         this.#forgotten.delete(room);
         this.#forgotten.set(room, forgotten);
       }
     }
+    this.#events = this.#events.slice(removed);
     for (const room of this.#forgotten.keys()) {
       if (this.#forgotten.size <= MAX_ROOMS) break;
       this.#forgotten.delete(room);
@@ -90,11 +108,22 @@ export class Recovery {
 
   persist(session: SessionToPersist): void {
     const now = this.#clock.now();
-    this.#sessions.set(session.pid, { session, lostAt: now });
+    const bytes = sizeOf(session.rooms);
+    this.#takeSession(session.pid);
+    this.#sessions.set(session.pid, { session, lostAt: now, bytes });
+    this.#sessionBytes += bytes;
     for (const [pid, { lostAt }] of this.#sessions) {
-      if (lostAt >= now - this.#maxMs && this.#sessions.size <= MAX_SESSIONS) break;
-      this.#sessions.delete(pid);
+      const fits = this.#sessions.size <= MAX_SESSIONS && this.#sessionBytes <= MAX_BYTES;
+      if (fits && lostAt >= now - this.#maxMs) break;
+      this.#takeSession(pid);
     }
+  }
+
+  #takeSession(pid: string): KeptSession | undefined {
+    const known = this.#sessions.get(pid);
+    this.#sessions.delete(pid);
+    this.#sessionBytes -= known?.bytes ?? 0;
+    return known;
   }
 
   /**
@@ -103,8 +132,7 @@ export class Recovery {
    * @param maxBytes of the missed events. Checked before they are decoded, which would block the process for seconds
    */
   exportSession(pid: string, offset: string, maxBytes = Number.POSITIVE_INFINITY): SessionTransfer | undefined {
-    const known = this.#sessions.get(pid);
-    this.#sessions.delete(pid);
+    const known = this.#takeSession(pid);
     const lostForMs = this.#clock.now() - (known?.lostAt ?? 0);
     if (known === undefined || lostForMs > this.#maxMs) return undefined;
     const last = parse(offset);
@@ -120,7 +148,7 @@ export class Recovery {
 
   /** The last event for a session that is not kept any more. A client that has this one lacks only kept ones. */
   #lastForgotten({ rooms }: SessionToPersist): string | undefined {
-    const forgotten = [ALL, ...rooms].flatMap((room) => this.#forgotten.get(room) ?? []);
+    const forgotten = [ALL, ...rooms.map(keyOf)].flatMap((room) => this.#forgotten.get(room) ?? []);
     return forgotten.sort((a, b) => b.order - a.order)[0]?.offset;
   }
 
@@ -141,6 +169,23 @@ export class Recovery {
     const later = kept === this.#kept ? [] : this.#events.slice(kept - this.#kept);
     return later.filter((event) => isMissing(session, seen, event)).map(({ packet }) => packet);
   }
+}
+
+/**
+ * The hash that stands for a room after its events, because a name can have any length. If two rooms have the same
+ * hash, a client may not be recovered, but it never misses an event.
+ */
+function keyOf(room: string): number {
+  // Socket.IO also accepts numbers as rooms.
+  const { high, low } = hashText(String(room));
+  return (high >>> 11) * 2 ** 32 + (low >>> 0);
+}
+
+/** The size of names, or of the parts of a packet. */
+function sizeOf(parts: readonly (string | Uint8Array)[]): number {
+  let bytes = 0;
+  for (const part of parts) bytes += typeof part === "string" ? part.length : (part?.byteLength ?? 0);
+  return bytes;
 }
 
 function isMissing(session: SessionToPersist, seen: SessionTransfer["seen"], event: KeptEvent): boolean {

@@ -29,7 +29,8 @@ export interface RollcallAdapterOptions {
  * With connection state recovery, a client is not recovered (`socket.recovered` is false) in these cases:
  *
  * - Its earlier process has crashed, left the cluster or restarted.
- * - It was away for longer than `maxDisconnectionDuration`, or more than 100,000 events were sent in its namespace.
+ * - It was away for longer than `maxDisconnectionDuration`, or more than 100,000 events or 64 MiB were sent in its
+ *   namespace meanwhile.
  * - It comes back to another process, and its missed events exceed `settings.actors.maxMessageBytes` together.
  * - It had not received any event before.
  * - An event for one of its rooms is later than its last event, and older than `maxDisconnectionDuration`.

@@ -1,5 +1,7 @@
+import { randomBytes } from "node:crypto";
 import { VirtualClock } from "@rollcall/testkit";
 import { beforeEach, describe, expect, it } from "vitest";
+import { keptMegabytes } from "../../core/test/support/collect-garbage.js";
 import { EventPacket, type Parser } from "../src/event-packet.js";
 import { Recovery } from "../src/recovery.js";
 
@@ -72,4 +74,51 @@ it("the next server adds the events that it got before the other one", () => {
   const transfer = first?.exportSession("secret", "a.1");
   if (transfer === undefined) throw new Error("The session is missing.");
   expect(second?.complete(transfer)).toEqual({ ...session, missedPackets: [["a.2"], ["a.3"], ["c.1"]] });
+});
+
+describe("the memory of recovery", () => {
+  const megabyte = randomBytes(500_000).toString("hex");
+
+  it.each([
+    ["long names of rooms", (text: string) => text],
+    ["the long strings from which names of rooms were cut", (text: string) => text.slice(0, 20)],
+  ])("does not keep %s after their events", async (_, roomOf) => {
+    const kept = await keptMegabytes(async () => {
+      for (let at = 1; at <= 50; at++) keep(first, `a.${at}`, [roomOf(randomBytes(500_000).toString("hex"))]);
+      await clock.advance(5 * MAX_MS);
+      keep(first, "a.51");
+    });
+    expect(kept).toBeLessThan(10);
+  });
+
+  it("tells rooms with long names apart after their events", async () => {
+    for (const at of [1, 2, 3]) keep(first, `a.${at}`, [megabyte + at]);
+    await clock.advance(5 * MAX_MS);
+    keep(first, "a.4");
+    const missedAfter = (offset: string) => {
+      first?.persist({ ...session, rooms: [`${megabyte}1`, `${megabyte}2`] });
+      return first?.exportSession("secret", offset)?.missed;
+    };
+    expect(["a.1", "a.2"].map(missedAfter)).toEqual([undefined, [["a.4"]]]);
+  });
+
+  it.each([
+    ["contents", [], [], [megabyte]],
+    ["rooms", ["red", megabyte], [], []],
+    ["excepted rooms", [], [megabyte], []],
+  ])("forgets the oldest events if their %s are too large together", (_, rooms, except, encoded) => {
+    for (let at = 1; at <= 200; at++)
+      first?.keep(`a.${at}`, { rooms, except }, new EventPacket("/", encoded, {} as Parser, [at]));
+    const missedAfter = (offset: string) => {
+      first?.persist(session);
+      return first?.exportSession("secret", offset)?.missed.length;
+    };
+    expect(["a.1", "a.150"].map(missedAfter)).toEqual([undefined, 50]);
+  });
+
+  it("forgets the oldest sessions if the names of their rooms are too large together", () => {
+    keep(first, "a.1");
+    for (let at = 1; at <= 200; at++) first?.persist({ ...session, pid: `${at}`, rooms: [megabyte] });
+    expect(["1", "150"].map((pid) => first?.exportSession(pid, "a.1")?.missed)).toEqual([undefined, []]);
+  });
 });
