@@ -67,7 +67,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** Set for stored entities. */
   readonly #deferred: DeferredClaims | undefined;
   /** New copies of shared `Shard` objects, for `#passOn`. The original may have had a change that was not passed on. */
-  readonly #copies: Shard[] = [];
+  #copies: Shard[] = [];
   readonly #timers = new Set<DeadlineTimer>();
   readonly #kept = new Set<number>();
   readonly #grantors: ReviewedGrantors;
@@ -114,7 +114,9 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.table = new ShardTable(this, (copy, original) => {
       this.delays?.copied(copy, original);
       if (this.takeovers.isWaiting(original)) this.takeovers.enqueue(copy);
-      this.#copies.push(copy);
+      // Drop the copies that were merged again. Each new key can make one, and the next `#settled` may be seconds away.
+      if (this.#copies.push(copy) > 2 * type.slots)
+        this.#copies = this.#copies.filter(({ numbers }) => numbers.length > 0);
     });
     this.slots = this.table.byNumber;
     for (const [name, number] of states.knownNames.map(protocol.slotOf)) if (name === type.name) this.shardAt(number);

@@ -15,7 +15,8 @@ const STRIDE = 256;
 const KEPT_MS = 600_000;
 
 interface Failure {
-  readonly error: unknown;
+  /** Not the error itself, which can hold an input of any size. */
+  readonly message: string;
   readonly actor: string;
   readonly at: number;
   /** Number of calls that had not failed before it. */
@@ -54,9 +55,9 @@ export class MadeRecord extends CountedMethod {
 
   override latestFailures(now: number): CallFailure[] {
     const recent = [...this.#latest].filter(([, { at }]) => now - at < KEPT_MS);
-    return recent.map(([code, { actor, at, error, good }]) => ({
+    return recent.map(([code, { actor, at, good, message }]) => ({
       code,
-      message: excerpt(withoutSecrets(describeThrown(error)), MAX_MESSAGE),
+      message: excerpt(withoutSecrets(message), MAX_MESSAGE),
       agoMs: Math.round(now - at),
       hasRecovered: this.#good > good,
       ...entityOf(actor),
@@ -79,7 +80,7 @@ export class MadeRecord extends CountedMethod {
     else {
       this.errors++;
       this.failures.set(code, (this.failures.get(code) ?? 0) + 1);
-      this.#latest.set(code, { error, actor, at: now, good: this.#good });
+      this.#latest.set(code, { message: describeThrown(error), actor, at: now, good: this.#good });
       this.failing.current.add(actor);
     }
   }

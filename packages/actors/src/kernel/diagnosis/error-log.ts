@@ -1,3 +1,4 @@
+import { excerpt } from "@rollcall/core/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { WireTypes } from "../definition/wire-types.js";
 import { isActorError, Refusal } from "../errors/actor-error.js";
@@ -13,6 +14,8 @@ const CALLBACK_THREW = "a callback of an actor threw an error";
 const PAUSE_MS = 60_000;
 /** Maximum number of kinds that are remembered. The oldest is dropped first. */
 const MAX_KINDS = 1_000;
+/** A kind ends with the first frame of the stack, and a line of the error's message can look like a frame. */
+const MAX_KIND_LENGTH = 1_000;
 
 /** The method that has thrown. */
 interface Thrower {
@@ -90,7 +93,8 @@ export class ErrorLog {
   }
 
   /** @returns the number of errors of this kind that were left out since its last line; undefined if no line is due */
-  #count(kind: string): number | undefined {
+  #count(description: string): number | undefined {
+    const kind = excerpt(description, MAX_KIND_LENGTH);
     const now = this.#node.clock.now();
     const last = this.#kinds.get(kind);
     if (last !== undefined && now - last.loggedAt < PAUSE_MS) {

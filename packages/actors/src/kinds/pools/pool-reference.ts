@@ -1,5 +1,6 @@
 import {
   type ActorCall,
+  ActorError,
   type ActorId,
   type AnyActorRef,
   type CallOptions,
@@ -23,6 +24,12 @@ import type { PoolOptions } from "./pool-options.js";
 /** What promises, NestJS, Fastify and test runners look for on any object, and call if it is a function. */
 const PROBED =
   /^(then|getter|setter|asymmetricMatch|onModule(Init|Destroy)|onApplication(Bootstrap|Shutdown)|beforeApplicationShutdown)$/;
+
+/** Maximum length of the name of a distributed method. */
+const MAX_METHOD_LENGTH = 256;
+/** Number of methods that stay defined in a process. A program may call any name that its users send. */
+const MAX_DEFINED = 1_000;
+let defined = 0;
 
 /** A pool with the options of one reference. */
 class PoolTarget implements Target, Preference {
@@ -80,8 +87,9 @@ Object.setPrototypeOf(
   new Proxy(Reference.prototype, {
     get(base, name, receiver) {
       if (typeof name === "symbol" || name in base || PROBED.test(name)) return Reflect.get(base, name, receiver);
+      if (name.length > MAX_METHOD_LENGTH) return () => Promise.reject(tooLong(name));
       const value = methodOf(name);
-      Object.defineProperty(PoolReference.prototype, name, { value });
+      if (defined++ < MAX_DEFINED) Object.defineProperty(PoolReference.prototype, name, { value });
       return value;
     },
   }),
@@ -89,6 +97,11 @@ Object.setPrototypeOf(
 
 export function poolReference(pool: Pool, options: PoolOptions): AnyActorRef {
   return SHAPE.make(new PoolTarget(pool, options));
+}
+
+function tooLong({ length }: string): ActorError {
+  const message = `No method has a name of ${length} characters; the limit is ${MAX_METHOD_LENGTH}. Check the name before the call.`;
+  return new ActorError("UNKNOWN_METHOD", message);
 }
 
 function methodOf(name: string): (this: Reference & AnyActorRef, ...args: unknown[]) => unknown {
