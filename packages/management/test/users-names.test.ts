@@ -62,14 +62,16 @@ it.each([...NAMES, "\ud800"])("a topic named %j does not break the reports that 
   const [a, b] = await world.form(2);
   for (const node of [a, b]) world.manage([node], { metrics: { registry: new Registry() } });
   topic(a, name).subscribe();
+  entities(a).host("__proto__", Cart);
   await world.clock.advance(5_000);
 
   const { nodes } = (await world.ask(b, "/nodes")).report;
   const { report } = await world.ask(b, `/explain?node=${a.cluster.self.address}`);
   const { explanation } = nodes.find(({ node }: { node: string }) => node === String(a.cluster.self));
-  for (const { actors } of [report, explanation, a.cluster.explain()]) {
-    const { more, topics } = actors.extensions.topics;
-    expect([Object.keys(topics), more]).toEqual(name === "__proto__" ? [[], 1] : [[name], 0]);
+  for (const { actors } of [report, explanation]) {
+    const { entities: types, topics } = actors.extensions;
+    expect(Object.keys(topics.topics)).toEqual([name === "__proto__" ? '"__proto__"' : name]);
+    expect(Object.keys(types)).toEqual(['"__proto__"']);
   }
   expect((await world.ask(a, "/metrics")).status).toBe(200);
 });

@@ -13,9 +13,7 @@ export function explainTopics(
   receivers: ReadonlyMap<string, Receiver>,
 ) {
   const names = [...new Set([...receivers.keys(), ...publishers.names])];
-  // Nodes refuse an object with the key `__proto__`, so that name would keep the whole explanation from other nodes.
-  const listed = names.filter((name) => name !== "__proto__").slice(0, EXPLAINED);
-  const topics = listed.map((name): [string, TopicExplanation] => {
+  const topics = names.slice(0, EXPLAINED).map((name): [string, TopicExplanation] => {
     const { received = 0, missed = 0, subscribers } = receivers.get(name) ?? {};
     const waiting = [...(subscribers ?? [])].reduce((sum, { length }) => sum + length, 0);
     const subscribedBy = [...(publishers.get(name)?.subscribers ?? [])].map((id) => nameOf(services, id));
@@ -26,7 +24,7 @@ export function explainTopics(
     totals.subscribers += subscribers.size;
     for (const { length } of subscribers) totals.waiting += length;
   }
-  return { topics: Object.fromEntries(topics), more: names.length - listed.length, ...totals };
+  return { topics: Object.fromEntries(topics), more: Math.max(0, names.length - EXPLAINED), ...totals };
 }
 
 /** The node with an id, as text. */

@@ -19,6 +19,7 @@ import {
   resultOf,
 } from "./cluster-entities.js";
 import { askActor, type Question, spawnActor } from "./management-actor.js";
+import { sendableReport } from "./sendable-report.js";
 import { SharedTroubles } from "./shared-troubles.js";
 
 const MAX_MEMBERS = 100;
@@ -211,8 +212,8 @@ export class ClusterNodes {
 
   /** Members trust each other, so they need no token. A node that begins to leave still sends the response. */
   #respond(question: unknown): unknown {
-    if (question === "report") return this.own();
-    if (question === "explain") return this.#system.cluster.explain();
+    if (question === "report") return this.own().then(sendableReport);
+    if (question === "explain") return sendableReport(this.#system.cluster.explain());
     if (question === "leave") return void this.#system.shutdown();
     if (question === "keys") return this.#ownKeys();
     if (typeof Object(question).operation === "string") return operateHere(this.#system, question as EntityRequest);
