@@ -44,7 +44,6 @@ export {
 } from "./definition/distributed-actor.js";
 export { type Behaviour, type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { DurableStorage, FailedSend, ListsAndSends, Sender, StoredList } from "./definition/durable-storage.js";
-export { escapeBytes, isMisspeltEntity, isPlainKey, MAX_KEY_BYTES, unescapeKey } from "./definition/entity-keys.js";
 export {
   ActorId,
   ActorTarget,
@@ -95,6 +94,7 @@ export {
 export { callTitle, entityOf, titleOf } from "./errors/actor-title.js";
 export { badInput, invalidInput, isBadInput } from "./errors/bad-input.js";
 export { rejectWithCaller, withCaller } from "./errors/caller-stack.js";
+export { escapeBytes, isMisspeltEntity, isPlainKey, MAX_KEY_BYTES, unescapeKey } from "./errors/entity-keys.js";
 export type { ExtensionPort } from "./extensions/extension-messages.js";
 export {
   claimsEnd,

@@ -4,15 +4,11 @@ import { expect, it } from "vitest";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { nested } from "../support/nested.js";
 
-/** Its state does not come through a call, which could refuse it. */
-class Note extends DistributedActor.with("take", "has") {
-  readonly #states: readonly unknown[];
-  #state: unknown;
+/** What the notes can take. A state does not come through a call, which could refuse it. */
+let states: readonly unknown[] = [];
 
-  constructor(...args: unknown[]) {
-    super();
-    this.#states = args.at(-1) as unknown[];
-  }
+class Note extends DistributedActor.with("take", "has") {
+  #state: unknown;
 
   onActivate(state: unknown): void {
     this.#state = state;
@@ -23,7 +19,7 @@ class Note extends DistributedActor.with("take", "has") {
   }
 
   take(index: number): void {
-    this.#state = this.#states[index];
+    this.#state = states[index];
   }
 
   has(): string | undefined {
@@ -37,8 +33,9 @@ it.each([1, { state: "other" }, null])(
     await using world = new Simulation();
     const [first, second] = await world.form(3);
     const state = { tea: 2, "$rollcall.alarms": field, "$rollcall.store": "x", state: 1 };
-    await world.clock.settle(first.singleton.host("votes", Note, [state]).take(0));
-    const votes = second.singleton.host("votes", Note, []);
+    states = [state];
+    await world.clock.settle(first.singleton.host("votes", Note).take(0));
+    const votes = second.singleton.host("votes", Note);
     await world.clock.advance(3_000);
     await world.clock.settle(first.shutdown());
     expect(await world.clock.settle(votes.has())).toBe(JSON.stringify(state));
@@ -64,12 +61,12 @@ it.each([
 ])("a state that %s does not take the other states of its shard along", async (_, odd) => {
   await using world = new Simulation();
   const [first, second] = await world.form(3);
-  const states = ["thanks \ud83d", odd];
-  const before = entities(first).host("note", Note, states);
+  states = ["thanks \ud83d", odd];
+  const before = entities(first).host("note", Note);
   // Some of these keys share the shard of the odd one.
   const keys = Array.from({ length: 3_000 }, (_, at) => `user-${at}`);
   await world.clock.settle(Promise.all([...keys.map((key) => before.get(key).take(0)), before.get("odd").take(1)]));
-  const after = entities(second).host("note", Note, states);
+  const after = entities(second).host("note", Note);
   await world.clock.advance(3_000);
   await world.clock.settle(first.shutdown());
   const kept = await world.clock.settle(Promise.all(keys.map((key) => after.get(key).has())));

@@ -1,5 +1,5 @@
 /** Entities and singletons have names for the wire. Messages and reports call them as the program does. */
-import { unescapeKey } from "../definition/entity-keys.js";
+import { unescapeKey } from "./entity-keys.js";
 
 export interface EntityKey {
   readonly type: string;

@@ -1,3 +1,4 @@
+import { describeValue } from "@rollcall/core";
 import { type ActorRef, type AnyActor, invalidInput, type RUNTIME } from "../../kernel/index.js";
 
 declare const ACTOR_TYPE: unique symbol;
@@ -18,7 +19,7 @@ const MAX_LENGTH = 256;
 export function checkKeyId(id: string): void {
   if (typeof id === "string" && id.length > 0 && id.length <= MAX_LENGTH && !id.startsWith("$")) return;
   const wanted = `use 1 to ${MAX_LENGTH} characters, and do not begin with $`;
-  throw invalidInput(`${JSON.stringify(id)} is not a valid id for a key: ${wanted}.`);
+  throw invalidInput(`${describeValue(id)} is not a valid id for a key: ${wanted}.`);
 }
 
 /**

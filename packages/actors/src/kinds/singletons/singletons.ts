@@ -1,4 +1,4 @@
-import { type Clock, checkOptionNames, checkValues, sleep } from "@rollcall/core";
+import { type Clock, checkOptionNames, checkValues, describeValue, sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { compareNodes } from "@rollcall/membership";
 import { supports } from "@rollcall/membership/internal";
@@ -267,7 +267,7 @@ export class NodeSingletons {
       throw new ActorError("SHUT_DOWN", `The system has shut down, so the singleton ${name} is not available.`);
     if (typeof name !== "string" || !/^[\w$.:-]{1,200}$/.test(name)) {
       const wanted = "use 1 to 200 letters, digits and _ - . : $";
-      throw invalidInput(`${JSON.stringify(name)} is not a valid name for a singleton: ${wanted}.`);
+      throw invalidInput(`${describeValue(name)} is not a valid name for a singleton: ${wanted}.`);
     }
     const key = instanceKey(name);
     const calls = new MovingCalls(this.#runtime, {
