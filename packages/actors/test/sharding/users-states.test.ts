@@ -28,7 +28,7 @@ class Note extends DistributedActor.with("take", "has") {
 }
 
 it.each([1, { state: "other" }, null])(
-  "a singleton moves with a state whose field $rollcall.alarms is %j",
+  "a singleton moves with a state that has %j in the field for alarms",
   async (field) => {
     await using world = new Simulation();
     const [first, second] = await world.form(3);
@@ -42,21 +42,17 @@ it.each([1, { state: "other" }, null])(
   },
 );
 
-/** Works the first time, which is the only time unless a string has a lone surrogate. */
-function readableOnce(): object {
-  let isSealed = false;
-  return {
-    toJSON() {
-      isSealed = !isSealed;
-      if (isSealed) return 1;
-      throw new Error("it was read already");
-    },
-  };
+/** Fails only in the second pass of the encoder, which all states get if one of them has a lone surrogate. */
+class Fickle {
+  toJSON(): number {
+    if (new Error().stack?.includes("withExactStrings")) throw new Error("it was read already");
+    return 1;
+  }
 }
 
 it.each([
   ["has fields called constructor and toJSON", JSON.parse('{"constructor":1,"toJSON":0}')],
-  ["fails only beside a lone surrogate", readableOnce()],
+  ["fails only beside a lone surrogate", new Fickle()],
   ...[1_990, 2_400, 3_000, 5_000].map((levels): [string, unknown] => [`has ${levels} levels`, nested(levels)]),
 ])("a state that %s does not take the other states of its shard along", async (_, odd) => {
   await using world = new Simulation();

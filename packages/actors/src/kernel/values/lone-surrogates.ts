@@ -1,6 +1,7 @@
 /// <reference lib="es2024.string" />
 import { isActorRef } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
+import { builtInTypeOf } from "./built-in-types.js";
 import { hasToJson, isBinary, sendable, Tagged } from "./special-values.js";
 
 /** U+FFFD, which UTF-8 has in place of a lone surrogate. */
@@ -65,11 +66,13 @@ function partsOf(value: object, context: WireContext): Parted | undefined {
       ? { parts: [...sent], make: (exact) => new Map(exact as [unknown, unknown][]) }
       : only(sent);
   }
+  // Like msgpackr, use the `toJSON` of a subclass, but not that of a built-in class itself.
+  const isBuiltIn = isPlain || value.constructor === builtInTypeOf(value)?.Class;
+  const json = !isBuiltIn && hasToJson(value) && value.toJSON !== Date.prototype.toJSON ? value.toJSON() : value;
+  if (json !== value) return only(json);
   if (value instanceof Set) return { parts: [...value], make: (exact) => new Set(exact) };
   if (value instanceof Error) return partsOfError(value);
   if (value instanceof Date || value instanceof RegExp) return undefined;
-  const json = !isPlain && hasToJson(value) ? value.toJSON() : value;
-  if (json !== value) return only(json);
   const keys = Object.keys(value);
   return { parts: Object.values(value), make: (exact) => Object.fromEntries(keys.map((key, at) => [key, exact[at]])) };
 }

@@ -92,3 +92,11 @@ it.each(["constructor", "valueOf", "__proto__", "\ud83d"])("an error with the na
   const arrived = connection().across(error) as Error;
   expect([arrived instanceof Error, arrived.name, arrived.message]).toEqual([true, name, "closed"]);
 });
+
+it("an error with a toJSON arrives as the result of that, also with a lone surrogate", () => {
+  class RequestFailed extends Error {
+    override cause: unknown = this;
+    toJSON = () => ({ message: this.message });
+  }
+  expect(connection().across(new RequestFailed("ada\ud83d"))).toEqual({ message: "ada\ud83d" });
+});
