@@ -44,6 +44,11 @@ describe("in the receiver of a send", () => {
     ["an invalid id", "INVALID_ID", (node) => () => node.system.resolve(Box, "ada")],
     ["a key called __proto__", "NOT_SENDABLE", () => (storage) => storage.set("a", JSON.parse('{"__proto__":1}'))],
     ["a value beyond maxStorageBytes", "TOO_LARGE", () => (storage) => storage.set("a", LARGE)],
+    [
+      "a send whose arguments just fit",
+      "TOO_LARGE",
+      (node) => (storage) => storage.send(node.boxes.get("next")).add("x".repeat(980) as never),
+    ],
     ["an entry beyond maxStorageBytes", "TOO_LARGE", () => (storage) => storage.list("a").append(LARGE)],
   ])("%s rejects that send alone", async (_, code, scriptFor) => {
     await using world = new StoredWorld({ maxStorageBytes: 1_000 });
