@@ -206,6 +206,8 @@ export class ValueReader {
 
   /** @throws Error if the shapes are invalid, or too many */
   learn(shapes: unknown): void {
+    // msgpackr leaves the unshared shapes of the last value behind the shared ones.
+    this.#structures.length = this.#structures.sharedLength ?? 0;
     if (!Array.isArray(shapes) || this.#structures.length + shapes.length > SHAPES)
       throw new Error("the list of object shapes is invalid");
     for (const keys of shapes as Structure[]) {

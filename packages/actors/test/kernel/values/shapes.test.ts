@@ -100,3 +100,13 @@ it("an error with a toJSON arrives as the result of that, also with a lone surro
   }
   expect(connection().across(new RequestFailed("ada\ud83d"))).toEqual({ message: "ada\ud83d" });
 });
+
+it("a value that a getter sends while another is being encoded arrives, and so does the other", () => {
+  const { across } = connection();
+  const outer = {
+    get first() {
+      return across({ inner: 1 });
+    },
+  };
+  expect(across(outer)).toEqual({ first: { inner: 1 } });
+});
