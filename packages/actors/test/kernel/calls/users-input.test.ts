@@ -30,6 +30,24 @@ describe("a large text in the arguments of local calls", () => {
     expect(outcomes.lastIndexOf("accepted")).toBeLessThan(8);
   });
 
+  it("does not count if the argument only leads into the structures of the program", async () => {
+    await using world = await pair(({ actors }) => {
+      Object.assign(actors, { copyLocalCalls: false, maxWaitingCallBytes: 2_000_000 });
+    });
+    const cache = nested(40, TEXT.repeat(10));
+    const application: Record<string, unknown> = { cache };
+    application.routes = [{ application }];
+    const service = new (class Service {
+      readonly cache = cache;
+    })();
+    const held = world.local.hold("a");
+    await world.simulation.clock.advance(1);
+    const calls = [application, service].flatMap((each) => Array.from({ length: 5 }, () => world.local.echo(each)));
+    await world.simulation.clock.advance(1);
+    world.actor.release();
+    expect(await world.settle(Promise.all([held, ...calls]))).toHaveLength(11);
+  });
+
   it("counts against maxMessageBytes inside 40 lists, as it does on another node", async () => {
     await using world = await pair(({ actors }) => {
       Object.assign(actors, { copyLocalCalls: false, maxMessageBytes: 50_000 });
