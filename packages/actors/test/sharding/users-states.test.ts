@@ -53,7 +53,7 @@ class Fickle {
 it.each([
   ["has fields called constructor and toJSON", JSON.parse('{"constructor":1,"toJSON":0}')],
   ["fails only beside a lone surrogate", new Fickle()],
-  ...[1_990, 2_400, 3_000, 5_000].map((levels): [string, unknown] => [`has ${levels} levels`, nested(levels)]),
+  ...[1_000, 1_700, 2_400, 5_000].map((levels): [string, unknown] => [`has ${levels} levels`, nested(levels)]),
 ])("a state that %s does not take the other states of its shard along", async (_, odd) => {
   await using world = new Simulation();
   const [first, second] = await world.form(3);

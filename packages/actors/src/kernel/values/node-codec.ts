@@ -7,6 +7,9 @@ import { warnOfLostClasses } from "./lost-classes.js";
 import { BatchReader, BatchWriter } from "./value-batch.js";
 import { checkDepth, copyValue, ENVELOPE_LEVELS, packValue, unpackValue } from "./value-codec.js";
 
+/** From about 1,600 levels on, it depends on the compiler whether a node has enough stack to encode or decode a state. */
+const STATE_LEVELS = 1_000;
+
 /** Encodes and decodes values with the types and the limits of one node. `ActorServices` describes the public methods. */
 export class NodeCodec {
   readonly wire: WireContext;
@@ -61,7 +64,8 @@ export class NodeCodec {
    */
   packStates(states: ReadonlyMap<string, unknown>): Uint8Array {
     const bytes = this.pack(states);
-    checkDepth(states, MAX_DEPTH);
+    // The Map is one level.
+    checkDepth(states, 1 + Math.max(STATE_LEVELS, this.#settings.maxDepth));
     return bytes;
   }
 
