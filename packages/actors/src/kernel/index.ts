@@ -143,6 +143,6 @@ export { NodeCodec } from "./values/node-codec.js";
 export { snapshot } from "./values/snapshot.js";
 export { fromStored, type Stored, toStored } from "./values/stored-values.js";
 export { BatchReader, BatchWriter } from "./values/value-batch.js";
-export { Unreadable } from "./values/value-codec.js";
+export { packValue, Unreadable } from "./values/value-codec.js";
 export { wholeBytes } from "./wire/outgoing.js";
 export { HAS_ROOM } from "./wire/overflow-queue.js";

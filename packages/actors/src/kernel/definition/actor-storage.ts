@@ -155,7 +155,7 @@ export interface StorageOptions {
    * - An `AbortError` or an error of Rollcall repeats the send with either value, because time or a deploy can cure it.
    *   Examples are a timeout, a storage or a queue that is full, and a type that no node hosts yet.
    * - If Rollcall refuses a name, a key or a value, that counts as an unexpected error of the program, because a
-   *   repetition would be refused again. Examples are an empty name of an alarm, a key that is too long, and a value
+   *   repetition has the same arguments. Examples are an empty name of an alarm, a key that is too long, and a value
    *   that is larger than `maxStorageBytes` by itself.
    * - Any error after an early commit rejects the send, because such a method never runs twice.
    * - Arguments that a schema refuses count as an unexpected error. The error of an interceptor counts like an error of

@@ -97,3 +97,18 @@ class Other extends DistributedActor.with("find") {
     this.context.entity("box", key);
   }
 }
+
+it("a send is refused when it is made if it is larger than a call can be, and the largest other send arrives", async () => {
+  await using world = new StoredWorld(
+    {},
+    { configure: ({ actors }) => void Object.assign(actors, { maxMessageBytes: 20_000 }) },
+  );
+  const { boxes } = await world.add();
+  const send = (length: number) =>
+    world.run(boxes.get("sender"), (storage) => storage.send(boxes.get("receiver")).add("x".repeat(length) as never));
+  let length = 20_000;
+  while ((await send(length)) === "TOO_LARGE") length--;
+  await world.clock.advance(5_000);
+  expect(length).toBeGreaterThan(19_800);
+  expect(world.stored("receiver")).toEqual({ count: `0${"x".repeat(length)}` });
+});
