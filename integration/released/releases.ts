@@ -22,6 +22,9 @@ export const SEVENTH_RELEASE = "b39907b2";
 /** Speaks protocol 1.12. The first release that stores the context of a task. */
 const EIGHTH_RELEASE = "58e2b180";
 
+/** Speaks protocol 1.13. The last release in which keys such as `__keys__` and names such as `$pattern:` are more than data. */
+const NINTH_RELEASE = "b1f65b11";
+
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that
  * programs for them still compile. Each release adds a line.
@@ -35,6 +38,7 @@ export const RELEASES: readonly string[] = [
   SIXTH_RELEASE,
   SEVENTH_RELEASE,
   EIGHTH_RELEASE,
+  NINTH_RELEASE,
 ];
 
 export const LAST_RELEASE = RELEASES.at(-1) as string;

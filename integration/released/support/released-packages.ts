@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdir, rm, symlink, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { BUNDLED } from "../../../scripts/lib/dependency-rules.ts";
 import { WITHOUT_VARIABLE } from "../../../scripts/lib/server-report.ts";
 import {
   REPOSITORY,
@@ -75,16 +76,20 @@ async function build(commit: string, folder: string): Promise<void> {
   await run([process.execPath, "scripts/bundle.ts"], { cwd: folder });
 }
 
-/** Installs dependencies of the release that the repository lacks, or has in another major version. */
+/**
+ * Installs dependencies of the release that the repository lacks, or has in another major version. A bundled package needs
+ * the exact version of the release's lock file, because its code is a part of what was released.
+ */
 async function installMissing(packages: readonly WorkspacePackage[], folder: string): Promise<void> {
   const lock = readJson<{ packages: Record<string, { version: string }> }>(join(folder, "package-lock.json"));
-  const names = new Set(packages.flatMap(({ manifest }) => Object.keys(manifest.dependencies ?? {})));
-  const missing = [...names].flatMap((name) => {
+  const names = packages.flatMap(({ manifest }) => Object.keys(manifest.dependencies ?? {}));
+  const missing = [...new Set([...names, ...BUNDLED.keys()])].flatMap((name) => {
     const version = lock.packages[`node_modules/${name}`]?.version;
     const manifest = join(MODULES, name, "package.json");
     if (name.startsWith(SCOPE) || version === undefined) return [];
     const installed = existsSync(manifest) ? readJson<{ version: string }>(manifest).version : "";
-    return series(installed) === series(version) ? [] : [[name, version] as const];
+    const fits = BUNDLED.has(name) ? installed === version : series(installed) === series(version);
+    return fits ? [] : [[name, version] as const];
   });
   if (missing.length === 0) return;
   const manifest = { type: "module", dependencies: Object.fromEntries(missing) };
