@@ -23,7 +23,7 @@ export const SEVENTH_RELEASE = "b39907b2";
 const EIGHTH_RELEASE = "58e2b180";
 
 /** Speaks protocol 1.13. The last release in which keys such as `__keys__` and names such as `$pattern:` are more than data. */
-const NINTH_RELEASE = "b1f65b11";
+export const NINTH_RELEASE = "b1f65b11";
 
 /**
  * The commits of all releases, oldest first. Tests check that today's nodes can join their clusters, and that

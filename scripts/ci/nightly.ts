@@ -46,7 +46,7 @@ export const NIGHTLY_PARTS: Readonly<Record<string, Part>> = {
         "membership/",
       ),
       "adapters/mdns/test/",
-      ...inside("integration/tools", "fuzz/", "simulate/"),
+      ...inside("integration/tools", "fuzz/", "input/", "simulate/"),
     ],
   },
   seeds: {

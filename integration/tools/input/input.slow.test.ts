@@ -1,0 +1,4 @@
+import { gateSeeds } from "./plan.ts";
+import { inputIsOnlyData } from "./suite.ts";
+
+inputIsOnlyData(gateSeeds);
