@@ -4,6 +4,7 @@ import { describeThrown } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { keptMegabytes } from "../../core/test/support/collect-garbage.js";
+import { toJson } from "../src/http/exchange.js";
 import { ManagedCluster } from "./support/world.js";
 
 const megabyte = () => randomBytes(500_000).toString("hex");
@@ -67,4 +68,10 @@ it("a node keeps nothing for a flood of keys whose entities it has passivated", 
   };
   await flood(5_000);
   expect(await keptMegabytes(() => flood(20_000))).toBeLessThan(15);
+});
+
+it("a report with a wide and deep value does not grow by its indentation", () => {
+  const value = JSON.parse(`${"[".repeat(250)}${Array(100_000).fill(0)}${"]".repeat(250)}`);
+  expect(toJson({ value }, true).length).toBeLessThan(300_000);
+  expect(toJson({ value: 1 }, true)).toBe('{\n  "value": 1\n}');
 });

@@ -1,5 +1,8 @@
 import { ManagementError } from "../management-error.js";
 
+/** Maximum length of a report that is indented, in characters. */
+const MAX_INDENTED = 100_000;
+
 /** Characters that control terminals or the direction of text. `JSON.stringify` leaves them as they are. */
 const CONTROLS = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
@@ -77,9 +80,11 @@ export async function readBody(body: AsyncIterable<Uint8Array> | Iterable<Uint8A
  * Formats a report. Names that users chose can contain anything, so characters that a terminal would act on are
  * escaped.
  *
- * @param readable adds line breaks and indentation
+ * @param readable adds line breaks and indentation to a short report. In a long one, a user's value that is wide and deep
+ *   would grow by the factor of its depth
  */
 export function toJson(report: object, readable = false): string {
-  const text = JSON.stringify(report, undefined, readable ? 2 : undefined);
+  const compact = JSON.stringify(report);
+  const text = readable && compact.length <= MAX_INDENTED ? JSON.stringify(report, undefined, 2) : compact;
   return text.replace(CONTROLS, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
