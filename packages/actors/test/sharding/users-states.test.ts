@@ -52,6 +52,7 @@ class Fickle {
 
 it.each([
   ["has fields called constructor and toJSON", JSON.parse('{"constructor":1,"toJSON":0}')],
+  ["has 1700 levels in an object of a class", Object.assign(new (class Document {})(), { body: nested(1_700) })],
   ["fails only beside a lone surrogate", new Fickle()],
   ...[1_000, 1_700, 2_400, 5_000].map((levels): [string, unknown] => [`has ${levels} levels`, nested(levels)]),
 ])("a state that %s does not take the other states of its shard along", async (_, odd) => {

@@ -2,10 +2,10 @@ import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js
 import { type WireContext, WireTypes } from "../definition/wire-types.js";
 import { ActorError } from "../errors/actor-error.js";
 import { checkSize } from "./check-size.js";
-import { findObstacle, isPlainData, MAX_DEPTH, PROTO_KEY } from "./find-obstacle.js";
+import { findObstacle, isPlainData, MAX_DEPTH, PROTO_KEY, TOO_DEEP } from "./find-obstacle.js";
 import { warnOfLostClasses } from "./lost-classes.js";
 import { BatchReader, BatchWriter } from "./value-batch.js";
-import { checkDepth, copyValue, ENVELOPE_LEVELS, packValue, unpackValue } from "./value-codec.js";
+import { copyValue, ENVELOPE_LEVELS, packValue, unpackValue } from "./value-codec.js";
 
 /** From about 1,600 levels on, it depends on the compiler whether a node has enough stack to encode or decode a state. */
 const STATE_LEVELS = 1_000;
@@ -64,8 +64,11 @@ export class NodeCodec {
    */
   packStates(states: ReadonlyMap<string, unknown>): Uint8Array {
     const bytes = this.pack(states);
-    // The Map is one level.
-    checkDepth(states, 1 + Math.max(STATE_LEVELS, this.#settings.maxDepth));
+    const levels = Math.max(STATE_LEVELS, this.#settings.maxDepth);
+    for (const state of states.values()) {
+      const obstacle = isPlainData(state) ? undefined : findObstacle(state, this.wire.types, levels);
+      if (obstacle?.endsWith(TOO_DEEP)) throw new Error(obstacle);
+    }
     return bytes;
   }
 
