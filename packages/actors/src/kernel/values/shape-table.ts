@@ -29,7 +29,7 @@ export type Shape = readonly string[];
 export class ShapeTable {
   /** For the option `structures` of msgpackr, which keeps a tree of all keys in `transitions`. */
   readonly structures: string[][] & { transitions?: unknown } = [];
-  #isClosed = false;
+  isClosed = false;
   /** The number of shared shapes, and the bytes that are left for further ones. */
   #count = 0;
   #room: number;
@@ -58,8 +58,8 @@ export class ShapeTable {
       this.#unsharedBytes += bytes;
       throw new Error(PROTO_KEY);
     }
-    this.#isClosed ||= this.#count + this.#newCount >= SHAPES || this.#newBytes + bytes > this.#room;
-    if (!this.#isClosed) {
+    this.isClosed ||= this.#count + this.#newCount >= SHAPES || this.#newBytes + bytes > this.#room;
+    if (!this.isClosed) {
       this.#newCount++;
       this.#newBytes += bytes;
       return true;
@@ -88,7 +88,7 @@ export class ShapeTable {
   endValue(): void {
     this.#newCount = 0;
     this.#newBytes = 0;
-    if (this.#isClosed) for (; this.#count < LEAST_SHAPES_BESIDE_UNSHARED; this.#count++) this.#untold.push([]);
+    if (this.isClosed) for (; this.#count < LEAST_SHAPES_BESIDE_UNSHARED; this.#count++) this.#untold.push([]);
     if (this.#unsharedBytes <= UNSHARED_BYTES) return;
     // msgpackr limits the number of these keys, but not their size. It builds the tree again from the shared shapes.
     this.structures.transitions = null;

@@ -166,6 +166,11 @@ export class ValueWriter {
     return true;
   }
 
+  /** Whether new shapes are sent with each value, which makes some values larger than {@link packValue} does. */
+  get repeatsKeys(): boolean {
+    return this.#shapes.isClosed;
+  }
+
   /** The shapes since the last call. Undefined if there are none. */
   takeShapes(): readonly Shape[] | undefined {
     return this.#shapes.take();
@@ -300,7 +305,7 @@ function refuseProto(): never {
 }
 
 /** @throws Error if a value has more levels */
-export function checkDepth(value: unknown, levels: number): void {
+function checkDepth(value: unknown, levels: number): void {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
   if (levels === 0) throw new Error(TOO_DEEP);
   if (Array.isArray(value)) {

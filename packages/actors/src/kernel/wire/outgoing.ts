@@ -462,8 +462,7 @@ export class Outgoing {
     } catch (error) {
       if (!isActorError(error) || error.code !== "TOO_LARGE") throw error;
       // The keys alone are too large for a record.
-      const bytes = packValue(this.#context.wire, value) as Buffer;
-      packed = { bytes, start: 0, end: bytes.length, hasKeys: true };
+      packed = this.#packWithKeys(value);
     }
     const shapes = this.#values.takeShapes();
     if (shapes !== undefined) {
@@ -472,9 +471,17 @@ export class Outgoing {
       this.#quick.learn(shapes);
       this.#writeShapes(text);
     }
+    const { maxMessageBytes } = this.#context.settings;
+    // Whether a value fits must not depend on the shapes that other callers have sent before.
+    if (packed.end - packed.start > maxMessageBytes && this.#values.repeatsKeys) packed = this.#packWithKeys(value);
     const bytes = packed.end - packed.start;
-    if (bytes > this.#context.settings.maxMessageBytes) throw tooLarge(bytes, this.#context.settings.maxMessageBytes);
+    if (bytes > maxMessageBytes) throw tooLarge(bytes, maxMessageBytes);
     return packed;
+  }
+
+  #packWithKeys(value: unknown): Encoded {
+    const bytes = packValue(this.#context.wire, value) as Buffer;
+    return { bytes, start: 0, end: bytes.length, hasKeys: true };
   }
 
   #writeShapes(text: string): void {

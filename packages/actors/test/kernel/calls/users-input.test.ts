@@ -42,10 +42,13 @@ describe("a large text in the arguments of local calls", () => {
     })();
     const held = world.local.hold("a");
     await world.simulation.clock.advance(1);
-    const calls = [application, service].flatMap((each) => Array.from({ length: 5 }, () => world.local.echo(each)));
+    const rows = [...Array(3_000).fill(0), ...Array(100).fill({ text: TEXT.slice(90_000) })];
+    const calls = [application, service, rows].flatMap((each) =>
+      Array.from({ length: 5 }, () => world.local.echo(each)),
+    );
     await world.simulation.clock.advance(1);
     world.actor.release();
-    expect(await world.settle(Promise.all([held, ...calls]))).toHaveLength(11);
+    expect(await world.settle(Promise.all([held, ...calls]))).toHaveLength(16);
   });
 
   it("counts against maxMessageBytes inside 40 lists, as it does on another node", async () => {
@@ -118,4 +121,13 @@ it("an error keeps its fields if one is called constructor, or has a lone surrog
   const form = world.here.resolve(Form, String(world.there.spawn(Form)));
   const { remote } = (await world.failure(form.submit())) as ActorError;
   expect(Object.entries(remote?.fields ?? {})).toEqual(Object.entries(fields));
+});
+
+it("a value that fits into a message still fits after another caller has filled the table of shapes", async () => {
+  await using world = await pair(({ actors }) => {
+    actors.maxMessageBytes = 100_000;
+  });
+  await world.settle(world.remote.echo(Object.fromEntries(Array.from({ length: 7_000 }, (_, at) => [`k${at}`, 0]))));
+  const rows = Array.from({ length: 8_000 }, (_, at) => ({ [`a-rather-long-name-${at % 500}`]: 1 }));
+  expect(await world.settle(world.remote.echo(rows))).toEqual(rows);
 });
