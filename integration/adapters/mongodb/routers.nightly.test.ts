@@ -1,4 +1,5 @@
 import { mongodbDiscovery, mongodbLease, mongodbStore } from "@rollcall/mongodb";
+import { MongoClient } from "mongodb";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { freePort } from "../../harness/ports.ts";
@@ -59,6 +60,26 @@ describe.skipIf(!mongodb || !mongos)("with three routers of a sharded cluster", 
       }));
       expect(await store.commit(writes)).toEqual(["ok"]);
     }
+  });
+
+  // An update of several documents is not synchronised with the move of a chunk: SERVER-20361 in MongoDB's tracker.
+  it("many locks are claimed and written with one update each", async () => {
+    await using client = new MongoClient(urlWith(bad.address), { monitorCommands: true });
+    await using store = mongodbStore({ client, timeoutMs });
+    const updates: { readonly multi?: boolean }[] = [];
+    const ids = Array.from({ length: 40 }, (_, at) => ({ collection: "shop/$/slots", key: `cart/${at}` }));
+    await store.claim(ids);
+    client.on("commandStarted", ({ command }) => updates.push(...(command.updates ?? [])));
+    const records = await store.claim(ids);
+    const writes = ids.map((id, at) => ({
+      ...id,
+      version: records[at]?.version ?? 0,
+      state: "held",
+      alarms: [],
+      shard: 0,
+    }));
+    expect(await store.commit(writes)).toEqual(ids.map(() => "ok"));
+    expect(updates.map(({ multi }) => multi)).toEqual(Array(80).fill(undefined));
   });
 
   it("the error names each router if all refuse the login", async () => {

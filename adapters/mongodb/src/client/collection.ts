@@ -30,6 +30,7 @@ const JOURNALED = Object.freeze({ w: 1, j: true });
 /** What the requests of a collection have last seen of the server. */
 interface Seen {
   isStandalone?: boolean;
+  isRouter?: boolean;
   /** It changes if the collection is dropped and created again. */
   uuid?: string;
 }
@@ -170,8 +171,18 @@ export class Requests {
 
   async isStandalone(): Promise<boolean> {
     const { msg, setName } = await this.command({ hello: 1 });
-    this.#seen.isStandalone = setName === undefined && msg !== "isdbgrid";
+    this.#seen.isRouter = msg === "isdbgrid";
+    this.#seen.isStandalone = setName === undefined && !this.#seen.isRouter;
     return this.#seen.isStandalone;
+  }
+
+  /**
+   * Whether one update may change several documents. Behind `mongos`, such an update can miss the documents of a chunk
+   * that is moving, whereas an update of one document follows the move.
+   */
+  async mayUpdateMany(): Promise<boolean> {
+    if (this.#seen.isRouter === undefined) await this.isStandalone();
+    return !this.#seen.isRouter;
   }
 
   async readsSecondary(): Promise<boolean> {

@@ -64,7 +64,9 @@ function partsOf(writes: readonly RecordWrite[], most: number): RecordWrite[][] 
 /** The server only counts the updates that it has applied. If it has fenced some, a mark tells which. */
 async function commitPart(requests: Requests, writes: readonly RecordWrite[]): Promise<WriteResult[]> {
   const mark = randomUUID();
-  const updates = updatesOf(writes, mark);
+  const updates = (await requests.mayUpdateMany())
+    ? updatesOf(writes, mark)
+    : writes.map((write) => updateOf(write, mark));
   const count = await requests.update(...updates).catch(async (error) => {
     if (error.applied !== 0 || updates.length === writes.length) throw error;
     // The server does not count what a failed update of several documents has changed. This count is an upper bound,

@@ -92,8 +92,9 @@ async function claimAll(
   ids: readonly RecordId[],
   { guardOf, maxBytes }: ClaimRequest,
 ): Promise<Document[]> {
-  const [missing] = await Promise.all([
+  const [missing, mayUpdateMany] = await Promise.all([
     ids.length < MANY ? undefined : findMissing(requests, ids),
+    ids.length >= MANY && requests.mayUpdateMany(),
     requests.requireCollection(),
   ]);
   const mark = randomUUID();
@@ -111,7 +112,7 @@ async function claimAll(
   const commands: Promise<unknown>[] = missing?.ids.size ? [insert(requests, missing, mark, guardOf)] : [];
   // One update of many documents costs the server half as much, but cannot create them.
   const updatesOf = (part: readonly RecordId[]) =>
-    missing === undefined
+    !mayUpdateMany
       ? part.map((id) => ({ q: { _id: idOf(id) }, u: updateOf(id), upsert: true }))
       : Array.from(Map.groupBy(part, (id) => Boolean(guardOf?.(id))).values(), (alike) => {
           return { q: { _id: { $in: alike.map(idOf) } }, u: updateOf(alike[0] as RecordId), multi: true };
