@@ -92,6 +92,19 @@ describe("a node that leaves", () => {
     expect(await world.outcome(staying.tallies.get(POLITE).add())).toBe(2);
   });
 
+  it("does not wait longer for failing hooks because it gives other failing entities up", async () => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = [await world.add(), await world.add()];
+    const keys = Array.from({ length: 3_000 }, (_, at) => `key-${at}`);
+    await world.outcome(Promise.all(keys.map((key) => staying.tallies.get(key).add())));
+    for (const key of keys.slice(0, 60)) world.habits.set(key, { failures: NEVER });
+    const since = world.clock.now();
+    await world.clock.settle(leaving.system.shutdown(), 130_000);
+    world.habits.clear();
+    expect(world.clock.now() - since).toBeLessThan(10_000);
+    expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 60 });
+  });
+
   it("ends a handover that still makes progress after 120 s, and loses only the states of working keys", async () => {
     await using world = new MisbehavingWorld({ hookTimeoutMs: 120_000 });
     const [staying, leaving] = [await world.add(), await world.add()];
