@@ -22,10 +22,10 @@ export class CallSignals {
     return controller.signal;
   }
 
-  abort(number: number): void {
+  abort(number: number, reason?: Error): void {
     const controller = this.#controllers.get(number);
     if (controller !== undefined) {
-      controller.abort(abandoned());
+      controller.abort(reason ?? abandoned());
       return;
     }
     this.#aborted.add(number);

@@ -37,8 +37,8 @@ export interface Delivery extends CallEnd {
   follower?: Follower | undefined;
   /** Aborts when the caller does not wait for the answer any more. Undefined for notifications. */
   readonly signal?: AbortSignal;
-  /** @internal The actor is given up, so the call may never end. Aborts `signal`. */
-  abort?(): void;
+  /** @internal Aborts `signal`, because the actor is given up or restarts. @param reason default: `TIMED_OUT` */
+  abort?(reason?: Error): void;
   /**
    * Whether the caller has aborted the call, its time limit has passed, or its node is down. Such a call must not begin.
    * It can be dropped without `succeed` or `fail`.

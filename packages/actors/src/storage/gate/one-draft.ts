@@ -26,6 +26,8 @@ const WARNINGS = {
     "a task writes after its storage was cleared, so this run stores and sends nothing more. Check its signal before it writes",
   restarted:
     "an actor has restarted and its old instance still writes, which stores nothing. End its timers and loops in onStop",
+  outlived:
+    "a timer or listener of a stopped actor still calls or publishes, which is refused. End it in onStop, or begin a shared timer outside actors",
 };
 
 /** See `OutputGate`. */
@@ -62,6 +64,8 @@ export class OneDraft {
   declare clears: Clears | undefined;
   /** Settles when the draft is sealed or undone. Undefined unless a stream waits for that. */
   declare private end: PromiseWithResolvers<void> | undefined;
+  /** Whether the log says already that code of this instance reads or writes after its end. */
+  declare isLateCodeLogged: boolean | undefined;
   readonly #gate: DraftGate;
 
   constructor(gate: DraftGate) {
@@ -100,7 +104,10 @@ export class OneDraft {
     if (this.taint !== undefined) {
       // Write a draft that is never sealed. An error would end the process in a timer, and a loop that waits for its own
       // write has to end.
-      if (gate.hasEnded) gate.warn(WARNINGS.restarted);
+      if (gate.hasEnded) {
+        this.isLateCodeLogged = true;
+        gate.warn(WARNINGS.restarted);
+      }
       change();
       return;
     }
@@ -185,6 +192,11 @@ export class OneDraft {
     if (failure === undefined) this.end?.resolve();
     else this.end?.reject(failure);
     this.end &&= undefined;
+  }
+
+  /** Logs that code of the stopped instance may not send. Such code rarely looks at the rejection. */
+  refusedAfterEnd(): void {
+    if (this.isLateCodeLogged !== true) this.#gate.warn(WARNINGS.outlived);
   }
 
   #taint(by: Turn, why: string): void {

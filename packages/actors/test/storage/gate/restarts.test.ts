@@ -1,0 +1,132 @@
+import { AsyncResource } from "node:async_hooks";
+import { once } from "node:events";
+import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
+import { sleep } from "@rollcall/core";
+import { entities, workers } from "@rollcall/entities";
+import { topic } from "@rollcall/topics";
+import { describe, expect, it } from "vitest";
+import { type Script, StoredWorld } from "../../support/stored-world.js";
+
+/** Like `setInterval`, it keeps the context in which it was set. It ends after 25 s. */
+function everyTenth(world: StoredWorld, callback: () => unknown): void {
+  const tick = AsyncResource.bind(callback);
+  for (let ms = 100; ms <= 25_000; ms += 100) world.clock.schedule(ms, tick);
+}
+
+/** A method that throws after a timer has had time to read its write. */
+const refusedRename =
+  (world: StoredWorld): Script =>
+  async (storage) => {
+    storage.set("name", "taken");
+    await sleep(world.clock, 150);
+    throw Object.assign(new Error("that name is taken"), { expected: true });
+  };
+
+describe("a timer that outlives an instance which has lost a write", () => {
+  /** @param late what the timer does with the storage after the instance has stopped */
+  async function warningsOf(fault: "an outage" | "a method that throws", late: Script = () => {}) {
+    await using world = new StoredWorld();
+    const { boxes, system } = await world.add();
+    let [isRunning, sent] = [true, 0];
+    world.onStop = () => {
+      isRunning = false;
+    };
+    await world.run(boxes.get("a"), (storage, context) =>
+      everyTenth(world, () => {
+        if (isRunning) return fault === "an outage" ? storage.set("round", world.now) : storage.get("name");
+        late(storage, context);
+        return topic(system, "rounds")
+          .publish(1)
+          .then(
+            () => sent++,
+            () => {},
+          );
+      }),
+    );
+    if (fault === "an outage") world.store.fail();
+    else await world.run(boxes.get("a"), refusedRename(world));
+    await world.clock.advance(10_000);
+    world.store.recover();
+    sent = 0;
+    await world.clock.advance(20_000);
+    expect(sent).toBe(0);
+    return world.logged.map(({ message }) => String(message)).filter((message) => message.includes("onStop"));
+  }
+
+  it.each(["an outage", "a method that throws"] as const)(
+    "sends nothing after %s, and the log says why",
+    async (fault) => {
+      expect(await warningsOf(fault)).toEqual([expect.stringContaining("begin a shared timer outside actors")]);
+    },
+  );
+
+  it.each<[string, Script]>([
+    ["still reads", (storage) => storage.get("name")],
+    ["still writes", (storage) => storage.set("name", "late")],
+  ])("gets no second warning if the log says that it %s", async (cause, late) => {
+    expect(await warningsOf("a method that throws", late)).toEqual([expect.stringContaining(cause)]);
+  });
+});
+
+it("a restart aborts the signal of a long poll, so that later calls do not wait for it", async () => {
+  await using world = new StoredWorld({ reentrant: true });
+  const room = (await world.add()).boxes.get("lobby");
+  await world.run(room, (storage, { clock }) => void clock.schedule(100, () => storage.get("name")));
+  const poll = world.call(withOptions(room, { timeoutMs: 35_000 }), async (_, { signal }) => {
+    await once(signal, "abort");
+    throw signal.reason;
+  });
+  const polled = poll.catch((error: Error) => error.message);
+  await world.run(room, refusedRename(world));
+  expect(await world.outcome(room.add())).toBe(1);
+  expect(await polled).toContain("restarts, because a method has thrown");
+  expect(world.logged.map(({ message }) => message)).toEqual([expect.stringContaining("so the actor restarts")]);
+});
+
+it("a worker whose instance restarts in each run backs off, and is reported", async () => {
+  await using world = new StoredWorld();
+  let attempts = 0;
+  class Consumer extends DistributedActor.with("apply") {
+    async run(): Promise<void> {
+      const { clock, key, storage } = this.context;
+      clock.schedule(100, () => storage.get("name"));
+      await consumers.get(key).apply();
+    }
+
+    async apply(): Promise<void> {
+      attempts++;
+      await refusedRename(world)(this.context.storage, this.context);
+    }
+  }
+  const system = await world.start();
+  const consumers = workers(system).host("consumer", { actor: Consumer, count: 1, store: world.storeOf(system) });
+  await world.clock.advance(120_000);
+  expect(attempts).toBeLessThan(20);
+  const explained = Object(system.cluster.explain().actors?.extensions?.entities);
+  expect(explained.consumer.host.workers.failures).toBeGreaterThan(0);
+});
+
+it.each(["each other's", "their own"])("methods that write while they read %s query streams end", async (whose) => {
+  class Folder extends DistributedActor.with("fill", "copyFrom", { queries: ["notes"] }) {
+    fill(): void {
+      for (let id = 0; id < 1_000; id++) this.context.storage.list("notes").append({ id, text: "x".repeat(100) });
+    }
+
+    async *notes(): AsyncGenerator<unknown> {
+      yield* this.context.storage.list("notes");
+    }
+
+    async copyFrom(other: string): Promise<number> {
+      const copies = this.context.storage.list("copies");
+      for await (const note of this.context.entity(Folder, other).notes()) copies.append(note);
+      return copies.length;
+    }
+  }
+  await using world = new StoredWorld();
+  const system = await world.start();
+  const folders = entities(system).host("folder", { actor: Folder, store: world.storeOf(system) });
+  const [a, b] = [folders.get("a"), folders.get("b")];
+  await world.outcome(Promise.all([a.fill(), b.fill()]));
+  const copies = whose === "their own" ? [a.copyFrom("a"), b.copyFrom("b")] : [a.copyFrom("b"), b.copyFrom("a")];
+  expect(await world.outcome(Promise.all(copies))).toEqual([1_000, 1_000]);
+});
