@@ -93,15 +93,19 @@ describe("a node that leaves", () => {
   });
 
   it("does not wait longer for failing hooks because it gives other failing entities up", async () => {
-    await using world = new MisbehavingWorld();
+    await using world = new MisbehavingWorld({ placement: undefined });
     const [staying, leaving] = [await world.add(), await world.add()];
     const keys = Array.from({ length: 3_000 }, (_, at) => `key-${at}`);
-    await world.outcome(Promise.all(keys.map((key) => staying.tallies.get(key).add())));
-    for (const key of keys.slice(0, 60)) world.habits.set(key, { failures: NEVER });
+    const hosts = await world.outcome(Promise.all(keys.map((key) => staying.tallies.get(key).host())));
+    const moving = keys.filter((_, at) => hosts[at] === leaving.system.cluster.self.host);
+    for (const key of moving.slice(0, 60)) world.habits.set(key, { failures: NEVER });
+    const callers = moving.slice(60, 160).map((key) => world.keepCalling(staying.tallies.get(key)));
     const since = world.clock.now();
     await world.clock.settle(leaving.system.shutdown(), 130_000);
+    const tookMs = world.clock.now() - since;
     world.habits.clear();
-    expect(world.clock.now() - since).toBeLessThan(10_000);
+    for (const caller of callers) await caller.stop();
+    expect(tookMs).toBeLessThan(8_000);
     expect(await leaving.system.terminated).toEqual({ reason: "left", lostStates: 60 });
   });
 
