@@ -55,17 +55,20 @@ it("a state that is lost while the node waits for its tasks is counted", async (
 it.each([
   [3_000, 2],
   [46_000, 1],
-])("an onPassivate that fails is repeated for 4 s: after %i ms of failures, the count is %i", async (failsMs, count) => {
-  await using world = new MisbehavingWorld();
-  const [staying, leaving] = await withTask(world);
-  await world.outcome(staying.tallies.get("ada").add());
-  world.usual = { failures: Infinity };
-  const left = leaveWithin(leaving.system, 50_000);
-  await world.clock.advance(failsMs);
-  world.usual = {};
-  await world.clock.settle(left);
-  expect(await world.outcome(staying.tallies.get("ada").add())).toBe(count);
-});
+])(
+  "an onPassivate that fails is repeated for 4 s: after %i ms of failures, the count is %i",
+  async (failsMs, count) => {
+    await using world = new MisbehavingWorld();
+    const [staying, leaving] = await withTask(world);
+    await world.outcome(staying.tallies.get("ada").add());
+    world.usual = { failures: Infinity };
+    const left = leaveWithin(leaving.system, 50_000);
+    await world.clock.advance(failsMs);
+    world.usual = {};
+    await world.clock.settle(left);
+    expect(await world.outcome(staying.tallies.get("ada").add())).toBe(count);
+  },
+);
 
 it("entities without tasks stay after the signal, because all other nodes may have got one too", async () => {
   await using world = new MisbehavingWorld();
