@@ -1,43 +1,76 @@
 import { get } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
-import { Child } from "../lib/processes.ts";
-import { peakRssMb } from "../lib/usage.ts";
+import { Child, MAIN } from "../lib/processes.ts";
+import { peakRssMb, processUs } from "../lib/usage.ts";
 import { HttpClient } from "./http-client.ts";
 import type * as Rollcall from "./nodes/rollcall.ts";
 import type * as Stateless from "./nodes/stateless.ts";
+import { compile } from "./quota/compile.ts";
+import { Quota } from "./quota/quota.ts";
 import type { DatabaseAddress, Side } from "./shop.ts";
 
 /** The heap that Node.js chooses in a container of 512 MB, and the flag that {@link Fleet.heapMb} needs. */
 export const SMALL_HEAP = ["--max-old-space-size=256", "--max-semi-space-size=1", "--expose-gc"];
 
 const PROBE_MS = 200;
+const SAMPLE_MS = 20;
 const READY_TIMEOUT_MS = 90_000;
-/** As in Kubernetes. */
-const KILL_AFTER_MS = 30_000;
+/** Beyond the grace period, so that the exit code of a late node shows. */
+const KILL_AFTER_MS = 20_000;
+const REPOSITORY = new URL("../../../", import.meta.url);
+const PEERS = new URL("../peers/project/", import.meta.url);
 
 type Node = Child<typeof Rollcall | typeof Stateless>;
+
+/** What a platform allows each node. */
+export interface Container {
+  /** In cores. 0 is no limit. */
+  readonly quota: number;
+  /** In seconds. */
+  readonly grace: number;
+  /** For Node.js. */
+  readonly flags?: readonly string[];
+}
+
+/** The start of one node until it is ready, or its leave from `SIGTERM` to its exit. */
+export interface Span {
+  readonly seconds: number;
+  readonly processorUs: number;
+}
 
 /** The processes of one application, and their load balancer. */
 export class Fleet implements AsyncDisposable {
   readonly #database: DatabaseAddress;
   readonly #module: URL;
-  readonly #flags: readonly string[];
+  readonly #main: URL | undefined;
+  readonly #container: Container;
+  readonly #quota: Quota | undefined;
   /** From the oldest to the newest. */
   readonly #running = new Set<Node>();
   #balanced: { readonly node: Node; readonly client: HttpClient }[] = [];
   #turn = 0;
   readonly #exits: (number | string)[] = [];
   readonly #logged: string[] = [];
+  readonly #starts: Span[] = [];
+  readonly #leaves: Span[] = [];
 
-  constructor({ kind, url }: DatabaseAddress, side: Side, flags: readonly string[] = []) {
+  constructor({ kind, url }: DatabaseAddress, side: Side, container: Container) {
     this.#database = { kind, url };
     this.#module = new URL(side === "effect" ? "../peers/project/effect-shop.ts" : `nodes/${side}.ts`, import.meta.url);
-    this.#flags = flags;
+    this.#container = container;
+    if (container.quota === 0) return;
+    this.#module = compile(this.#module, side === "effect" ? PEERS : REPOSITORY);
+    this.#main = compile(MAIN, REPOSITORY);
+    this.#quota = new Quota(container.quota);
   }
 
   /** Starts a node, and waits for its `/ready`. @returns undefined if the node has ended, or was killed as too late */
   async add(version = "1"): Promise<HttpClient | undefined> {
-    const node: Node = new Child(this.#module, { flags: this.#flags, onLog: (line) => this.#logged.push(line) });
+    const { flags = [], grace } = this.#container;
+    await this.#quota?.ready;
+    const since = performance.now();
+    const node: Node = new Child(this.#module, { flags, main: this.#main, onLog: (line) => this.#logged.push(line) });
+    void this.#quota?.limit(node);
     this.#running.add(node);
     void node.exited.then((exit) => {
       this.#withdraw(node);
@@ -45,10 +78,11 @@ export class Fleet implements AsyncDisposable {
     });
     using _deadline = setTimeout(() => node.signal("SIGKILL"), READY_TIMEOUT_MS);
     // The exit code and the log report a failed start.
-    const endpoints = await node.call.start(this.#database, version).catch(() => undefined);
+    const endpoints = await node.call.start(this.#database, version, grace * 1_000).catch(() => undefined);
     if (endpoints === undefined) return undefined;
     while (this.#running.has(node) && !(await succeeds(endpoints.readyUrl))) await pause(PROBE_MS);
     if (!this.#running.has(node)) return undefined;
+    this.#starts.push({ seconds: (performance.now() - since) / 1_000, processorUs: processUs(node.pid) });
     const client = new HttpClient(endpoints.port);
     this.#balanced.push({ node, client });
     return client;
@@ -72,8 +106,19 @@ export class Fleet implements AsyncDisposable {
     }
   }
 
-  async stopAll(): Promise<void> {
-    await Promise.all([...this.#running].map((node) => this.#stop(node)));
+  /** Sends `SIGTERM` to the oldest nodes, by default to all, and waits for their exits. */
+  async stop(count = this.#running.size): Promise<void> {
+    await Promise.all([...this.#running].slice(0, count).map((node) => this.#stop(node)));
+  }
+
+  /** For preparations, which would take long on a part of a core. */
+  async withoutQuota(work: () => Promise<unknown>): Promise<void> {
+    await (this.#quota?.liftedDuring(work) ?? work());
+  }
+
+  /** The processor time of the child process that enforces the quota. */
+  throttleUs(): number {
+    return this.#quota?.ownUs() ?? 0;
   }
 
   /** Kills the oldest nodes, by default all. Their exits are not reported. */
@@ -97,20 +142,33 @@ export class Fleet implements AsyncDisposable {
     return Math.max(0, ...[...this.#running].map(({ pid }) => peakRssMb(pid)));
   }
 
-  /** The exit codes and the lines of stderr since the last call. */
-  take(): { exits: (number | string)[]; logged: string[] } {
-    return { exits: this.#exits.splice(0), logged: this.#logged.splice(0) };
+  /** The exit codes, the lines of stderr, the starts and the leaves since the last call. */
+  take(): { exits: (number | string)[]; logged: string[]; starts: Span[]; leaves: Span[] } {
+    return {
+      exits: this.#exits.splice(0),
+      logged: this.#logged.splice(0),
+      starts: this.#starts.splice(0),
+      leaves: this.#leaves.splice(0),
+    };
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.kill();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.kill();
+    await this.#quota?.[Symbol.asyncDispose]();
   }
 
   async #stop(node: Node): Promise<void> {
     this.#withdraw(node);
+    const [since, beforeUs] = [performance.now(), processUs(node.pid)];
     node.signal("SIGTERM");
-    using _deadline = setTimeout(() => node.signal("SIGKILL"), KILL_AFTER_MS);
+    using _deadline = setTimeout(() => node.signal("SIGKILL"), this.#container.grace * 1_000 + KILL_AFTER_MS);
+    // The processor time of a process cannot be read after its exit.
+    let lastUs = beforeUs;
+    using _samples = setInterval(() => {
+      lastUs = Math.max(lastUs, processUs(node.pid));
+    }, SAMPLE_MS);
     await node.exited;
+    this.#leaves.push({ seconds: (performance.now() - since) / 1_000, processorUs: lastUs - beforeUs });
   }
 
   #withdraw(node: Node): void {

@@ -1,4 +1,4 @@
-import { percentile } from "../lib/statistics.ts";
+import { mean, percentile } from "../lib/statistics.ts";
 import { descendantsUs, processUs } from "../lib/usage.ts";
 import type { Database } from "./databases/database.ts";
 import type { Fleet } from "./fleet.ts";
@@ -18,6 +18,12 @@ export interface Phase {
   /** Processor time, including the nodes that have ended. */
   readonly nodesUs: number;
   readonly databaseUs: number;
+  /** Until a node was ready: the longest time, and the mean processor time. 0 if no node started. */
+  readonly readySeconds: number;
+  readonly readyUs: number;
+  /** The same from `SIGTERM` to the exit. */
+  readonly leaveSeconds: number;
+  readonly leaveUs: number;
   /** The peak. */
   readonly connections: number;
   readonly refusedLogins: number;
@@ -30,7 +36,7 @@ export interface Phase {
   readonly badExits: number;
 }
 
-/** Measures the phases of one run, and prints their progress. The nodes and the database have to be the only child processes. */
+/** Measures the phases of one run, and prints their progress. The fleet and the database have to own all child processes. */
 export class Phases {
   readonly all: Phase[] = [];
   readonly #database: Database;
@@ -51,7 +57,7 @@ export class Phases {
     const after = await this.counters();
     const lockRows = await this.#database.lockRows();
     const { failures, latenciesMs } = this.#traffic.take();
-    const { exits, logged } = this.#fleet.take();
+    const { exits, leaves, logged, starts } = this.#fleet.take();
     const phase = {
       name,
       seconds: (after.ms - before.ms) / 1_000,
@@ -61,6 +67,10 @@ export class Phases {
       p99Ms: percentile(latenciesMs, 0.99) || 0,
       nodesUs: after.nodesUs - before.nodesUs,
       databaseUs: after.databaseUs - before.databaseUs,
+      readySeconds: Math.max(0, ...starts.map(({ seconds }) => seconds)),
+      readyUs: mean(starts.map(({ processorUs }) => processorUs)) || 0,
+      leaveSeconds: Math.max(0, ...leaves.map(({ seconds }) => seconds)),
+      leaveUs: mean(leaves.map(({ processorUs }) => processorUs)) || 0,
       refusedLogins: after.refusedLogins - before.refusedLogins,
       lockRows,
       warnings: logged.length,
@@ -80,7 +90,8 @@ export class Phases {
   async counters() {
     const refusedLogins = await this.#database.refusedLogins();
     const databaseUs = processUs(this.#database.pid) + descendantsUs(this.#database.pid);
-    return { ms: performance.now(), refusedLogins, databaseUs, nodesUs: descendantsUs(process.pid) - databaseUs };
+    const nodesUs = descendantsUs(process.pid) - databaseUs - this.#fleet.throttleUs();
+    return { ms: performance.now(), refusedLogins, databaseUs, nodesUs };
   }
 
   async #peaksDuring(work: () => Promise<unknown>) {

@@ -21,6 +21,21 @@ export function printPhases(title: string, phases: readonly Phase[], costs: Colu
     warnings: (phase) => phase.warnings,
     "bad exits": (phase) => phase.badExits,
   };
+  printRounds(title, phases, columns);
+}
+
+/** Prints how long the nodes took to become ready and to leave, for the phases in which they did. */
+export function printStartsAndLeaves(phases: readonly Phase[]): void {
+  const changes = phases.filter(({ leaveSeconds, readySeconds }) => leaveSeconds + readySeconds > 0);
+  printRounds("starts and leaves", changes, {
+    "ready after s": (phase) => phase.readySeconds,
+    "processor ms of a start": (phase) => phase.readyUs / 1_000,
+    "left after s": (phase) => phase.leaveSeconds,
+    "processor ms of a leave": (phase) => phase.leaveUs / 1_000,
+  });
+}
+
+function printRounds(title: string, phases: readonly Phase[], columns: Columns): void {
   const table = new Table(title, Object.keys(columns));
   const medians = (rounds: Phase[]) => Object.values(columns).map((figure) => median(rounds.map(figure)));
   for (const [name, rounds] of Map.groupBy(phases, (phase) => phase.name)) {

@@ -6,6 +6,8 @@ export const SIDES = ["stateless", "effect", "rollcall"] as const;
 export const DATABASES = ["postgres", "mysql", "mongodb"] as const;
 /** Ends each response, so that the client needs no HTTP parser. */
 export const END = "$";
+/** The time that a load balancer gets to withdraw a process. */
+export const DRAIN_MS = 3_000;
 
 export type Side = (typeof SIDES)[number];
 export type DatabaseKind = (typeof DATABASES)[number];

@@ -41,12 +41,17 @@ export class Traffic {
     await Promise.all(sent);
   }
 
-  async readAll(accounts: number): Promise<void> {
+  /** A closed loop: sends the requests as fast as the nodes respond. */
+  async burst(count: number, requestAt: (at: number) => Request): Promise<void> {
     let next = 0;
     const caller = async () => {
-      while (next < accounts) await this.send(this.#fleet.next(), { action: "read", account: next++ });
+      while (next < count) await this.send(this.#fleet.next(), requestAt(next++));
     };
     await Promise.all(Array.from({ length: CALLERS }, caller));
+  }
+
+  readAll(accounts: number): Promise<void> {
+    return this.burst(accounts, (account) => ({ action: "read", account }));
   }
 
   /** The outcomes since the last call. Failed requests have a latency, too. */

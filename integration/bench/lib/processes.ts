@@ -4,7 +4,7 @@ import { createInterface } from "node:readline";
 import type { Request, Response } from "./child-main.ts";
 import { processUs } from "./usage.ts";
 
-const MAIN = new URL("child-main.ts", import.meta.url);
+export const MAIN = new URL("child-main.ts", import.meta.url);
 const CALL_TIMEOUT_MS = 120_000;
 /** Time for a normal exit, which may write a profile. */
 const EXIT_TIMEOUT_MS = 10_000;
@@ -20,6 +20,8 @@ interface ForkOptions {
   readonly label?: string;
   /** For Node.js. */
   readonly flags?: readonly string[];
+  /** A compiled copy of {@link MAIN}, to run in its place. */
+  readonly main?: URL | undefined;
   readonly env?: NodeJS.ProcessEnv;
   /** Receives each line of stderr, which is otherwise printed. */
   readonly onLog?: (line: string) => void;
@@ -53,8 +55,8 @@ export class Child<Module = unknown> {
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
   #requests = 0;
 
-  constructor(module: URL, { label, flags = [], env, onLog }: ForkOptions) {
-    const child = fork(MAIN, [module.href], {
+  constructor(module: URL, { label, flags = [], env, main = MAIN, onLog }: ForkOptions) {
+    const child = fork(main, [module.href], {
       stdio: ["ignore", "ignore", onLog ? "pipe" : "inherit", "ipc"],
       serialization: "advanced",
       execArgv: [...flags],

@@ -20,11 +20,21 @@ export function peakRssMb(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(read(pid, "status"))?.[1] ?? 0) / 1_024;
 }
 
+/** A letter, such as `T` for a stopped process. The string is empty if the process does not exist. */
+export function processState(pid: number): string {
+  return statOf(pid)[0] ?? "";
+}
+
 /** User and system time of the process, and then of its ended children. */
 function timesUs(pid: number): number[] {
-  // The fields after the name, which may itself contain spaces.
-  const fields = read(pid, "stat").split(") ").at(-1)?.split(" ") ?? [];
-  return fields.slice(11, 15).map((ticks) => Number(ticks) * TICK_US);
+  return statOf(pid)
+    .slice(11, 15)
+    .map((ticks) => Number(ticks) * TICK_US);
+}
+
+/** The fields after the name, which may itself contain spaces. */
+function statOf(pid: number): string[] {
+  return read(pid, "stat").split(") ").at(-1)?.split(" ") ?? [];
 }
 
 function read(pid: number, file: string): string {

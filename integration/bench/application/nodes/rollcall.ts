@@ -6,7 +6,7 @@ import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { type EntityType, entities } from "@rollcall/entities";
 import { managementServer } from "@rollcall/management";
-import { type DatabaseAddress, keyOf, profileAt, SYSTEM, TYPES, typeOf } from "../shop.ts";
+import { type DatabaseAddress, DRAIN_MS, keyOf, profileAt, SYSTEM, TYPES, typeOf } from "../shop.ts";
 import { type Endpoints, serve } from "./serve.ts";
 
 export { heapBytes } from "../../lib/heap.ts";
@@ -41,14 +41,14 @@ class Account extends DistributedActor.with("read", "add", "post", "remind") {
   }
 }
 
-export async function start({ kind, url }: DatabaseAddress, version: string): Promise<Endpoints> {
+export async function start({ kind, url }: DatabaseAddress, version: string, graceMs: number): Promise<Endpoints> {
   const backend = await BACKENDS[kind]();
   const server = createServer();
   const system = await ClusterSystem.start(SYSTEM, (settings) => {
     settings.backend = backend({ url });
     Object.assign(settings.node, { host: "127.0.0.1", port: 0, version });
   });
-  gracefulShutdown(system, { servers: [server] });
+  gracefulShutdown(system, { servers: [server], graceMs, drainMs: DRAIN_MS });
   const management = await managementServer(system, { port: 0, ready: { http: () => server.listening } });
   const host = (at: number) => entities(system).host(typeOf(at), { actor: class extends Account {}, store: true });
   const types = Array.from({ length: TYPES }, (_, at) => host(at));

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { type Action, END } from "../shop.ts";
+import { type Action, DRAIN_MS, END } from "../shop.ts";
 
 export interface Endpoints {
   readonly port: number;
@@ -9,9 +9,6 @@ export interface Endpoints {
 }
 
 type Act = (action: Action, account: number) => Promise<unknown>;
-
-/** The time that a load balancer gets to withdraw the process. */
-const DRAIN_MS = 3_000;
 
 /** Serves as a side without Rollcall: it is ready at once, and ends after `SIGTERM`. */
 export async function serveUntilSignal(act: Act, dispose: () => Promise<unknown>): Promise<Endpoints> {

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Table } from "../../lib/table.ts";
 import { verdicts } from "../../lib/verdicts.ts";
 import { startDatabase } from "../databases/start.ts";
-import { Fleet, SMALL_HEAP } from "../fleet.ts";
+import { type Container, Fleet, SMALL_HEAP } from "../fleet.ts";
 import { Phases } from "../phases.ts";
 import { judgeFailures } from "../report.ts";
 import type { DatabaseKind } from "../shop.ts";
@@ -13,7 +13,7 @@ import { richWorkload } from "../workloads.ts";
 /** Long enough for the takeover of a killed node's keys. */
 const RECOVERY_MS = 20_000;
 
-interface Options {
+interface Options extends Container {
   readonly database: DatabaseKind;
   readonly keys: number;
   readonly rate: number;
@@ -23,10 +23,10 @@ interface Options {
 }
 
 /** The memory of three small nodes that start, carry a load, are replaced, and lose a node. */
-export async function life({ after, database: kind, keys, rate, seconds }: Options): Promise<void> {
+export async function life({ after, database: kind, grace, keys, quota, rate, seconds }: Options): Promise<void> {
   console.log(`\nlife, ${kind}`);
   await using database = await startDatabase(kind);
-  await using fleet = new Fleet(database, "rollcall", SMALL_HEAP);
+  await using fleet = new Fleet(database, "rollcall", { quota, grace, flags: SMALL_HEAP });
   const traffic = new Traffic(fleet);
   const phases = new Phases(database, fleet, traffic);
   const table = new Table("life", ["s", "requests", "failed", "p99 ms", "heap MB", "peak RSS MB"]);
@@ -45,7 +45,7 @@ export async function life({ after, database: kind, keys, rate, seconds }: Optio
     await fleet.add("2");
     await pause(RECOVERY_MS);
   });
-  await measure("read all keys", () => traffic.readAll(keys));
+  await measure("read all keys", () => fleet.withoutQuota(() => traffic.readAll(keys)));
   await fleet.kill();
 
   table.print();

@@ -14,7 +14,7 @@ const SETTLE_MS = 15_000;
 export async function rest(sizes: readonly number[], seconds: number): Promise<void> {
   console.log("\nrest, postgres");
   await using database = await startPostgres();
-  await using fleet = new Fleet(database, "rollcall", SMALL_HEAP);
+  await using fleet = new Fleet(database, "rollcall", { quota: 0, grace: 10, flags: SMALL_HEAP });
   const traffic = new Traffic(fleet);
   const phases = new Phases(database, fleet, traffic);
   const table = new Table("nodes at rest", ["connections", "transactions/s", "WAL B/s", "% of a core", "heap MB"]);
