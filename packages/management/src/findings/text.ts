@@ -54,13 +54,16 @@ export function percent(part: number, whole: number): string {
 }
 
 const TIME = { hour: "2-digit", minute: "2-digit", second: "2-digit" } as const;
-const TODAY = new Intl.DateTimeFormat("en-GB", TIME);
-const EARLIER = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", ...TIME });
+/** Created on first use, because the first formatter of a process loads the data of the locale, which slows the start. */
+let today: Intl.DateTimeFormat | undefined;
+let earlier: Intl.DateTimeFormat | undefined;
 
 /** The time where the reader is, with the day if that was not today: `03:12:05`, `24 Dec, 03:12:05`. */
 export function clockTime(at: number, now = Date.now()): string {
   const isToday = new Date(at).toDateString() === new Date(now).toDateString();
-  return (isToday ? TODAY : EARLIER).format(at);
+  today ??= new Intl.DateTimeFormat("en-GB", TIME);
+  earlier ??= new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short", ...TIME });
+  return (isToday ? today : earlier).format(at);
 }
 
 /** Replaces long times in a message of a node, such as `120000 ms`, by shorter ones. */
