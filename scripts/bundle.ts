@@ -11,12 +11,14 @@ import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
 import { entryPoints, REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
 const PACKAGES: ReadonlySet<string> = new Set([
-  ...["core", "join", "swim", "membership", "actors", "cluster"].map((name) => `packages/${name}`),
+  ...["core", "join", "swim", "membership", "actors", "cluster", "management"].map((name) => `packages/${name}`),
   ...["consul", "etcd", "kubernetes", "mongodb", "mysql", "postgres"].map((name) => `adapters/${name}`),
 ]);
 
 /** The parts of core that a discovery does not run. Every adapter installs core, and source maps are half of its size. */
 const UNMAPPED = /^src\/(lease|store|traffic|url)\//;
+
+const page = await buildPage();
 
 for (const pkg of workspacePackages()) {
   if (!PACKAGES.has(pkg.folder)) continue;
@@ -40,7 +42,7 @@ for (const pkg of workspacePackages()) {
     sourcemap: pkg.folder === "packages/core",
     metafile: true,
     logLevel: "warning",
-    plugins: [bundled()],
+    plugins: [bundled(), page],
   });
   for (const file of Object.keys(metafile.outputs)) {
     if (!file.endsWith(".js")) continue;
@@ -54,7 +56,6 @@ for (const pkg of workspacePackages()) {
   }
 }
 
-await buildPage();
 await buildSqliteThread();
 
 /**

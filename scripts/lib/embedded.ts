@@ -1,27 +1,37 @@
 /** Programs that packages contain as strings, so that they need no file and survive bundlers. */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { build } from "esbuild";
+import { build, type Plugin } from "esbuild";
 import { REPOSITORY } from "./workspace.ts";
 
 const PACKAGE = join(REPOSITORY, "packages/management");
 const SOURCES = join(PACKAGE, "src/page/client");
 
 /**
- * Makes the page of `@rollcall/management`: one text with its script and its style. Writes it as the module
- * `page/text.js`, which replaces the one that `tsc -b` has written, and as a file for tests that run on the sources.
+ * Makes the page of `@rollcall/management`: one text with its script and its style. Also writes it to a file, for tests
+ * that run on the sources.
+ *
+ * @returns the plugin that puts the page into the bundle, in place of the module `page/text.ts`
  */
-export async function buildPage(): Promise<void> {
+export async function buildPage(): Promise<Plugin> {
   const [script, style] = await Promise.all(["main.ts", "page.css"].map(minified));
   const html = readFileSync(join(SOURCES, "page.html"), "utf8")
     .replace("<script></script>", () => `<script>${script}</script>`)
     .replace("<style></style>", () => `<style>${style}</style>`);
-  const module = `const text = ${JSON.stringify(html)};\nexport const pageText = () => text;\n`;
-  write(join(PACKAGE, "dist/page/text.js"), module);
   write(join(REPOSITORY, ".cache/page.html"), html);
+  const contents = `const text = ${JSON.stringify(html)};\nexport const pageText = () => text;\n`;
+  return {
+    name: "page",
+    setup({ onLoad }) {
+      onLoad({ filter: /management[\\/]src[\\/]page[\\/]text\.ts$/ }, () => ({ contents }));
+    },
+  };
 }
 
-/** Makes the script of the thread of `@rollcall/sqlite`, and writes it in the same two ways. */
+/**
+ * Makes the script of the thread of `@rollcall/sqlite`. Writes it as the module `thread/text.js`, which replaces the one
+ * that `tsc -b` has written, and as a file for tests that run on the sources.
+ */
 export async function buildSqliteThread(): Promise<void> {
   const { outputFiles } = await build({
     absWorkingDir: join(REPOSITORY, "adapters/sqlite"),
