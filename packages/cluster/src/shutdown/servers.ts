@@ -1,5 +1,7 @@
-import { Server as HttpServer } from "node:http";
 import { Server } from "node:net";
+
+// An import of this module would also load the WebSocket client of Node.js, which slows the start.
+const { Server: HttpServer } = process.getBuiltinModule("node:http");
 
 /** A Fastify instance. */
 interface FastifyLike {

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
+import type { Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
 import { detached, formatEndpoint } from "@rollcall/core";
@@ -41,6 +41,8 @@ export async function managementServer(
 ): Promise<ManagementServer> {
   const { host = "127.0.0.1", port = MANAGEMENT_PORT, ...others } = options;
   const complete = readManagementOptions("managementServer", system, others, ["host", "port"]);
+  // An import of this module would also load the WebSocket client of Node.js, which slows the start.
+  const { createServer } = process.getBuiltinModule("node:http");
   const server = detached(() => createServer({ headersTimeout: 10_000, requestTimeout: 10_000 }));
   server.maxConnections = 1_000;
   // `gracefulShutdown` leaves it open for probes and metrics.
