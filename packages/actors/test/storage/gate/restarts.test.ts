@@ -118,6 +118,7 @@ it.each(["each other's", "their own"])("methods that write while they read %s qu
 
     async copyFrom(other: string): Promise<number> {
       const copies = this.context.storage.list("copies");
+      this.context.storage.set("source", other);
       for await (const note of this.context.entity(Folder, other).notes()) copies.append(note);
       return copies.length;
     }
@@ -129,4 +130,78 @@ it.each(["each other's", "their own"])("methods that write while they read %s qu
   await world.outcome(Promise.all([a.fill(), b.fill()]));
   const copies = whose === "their own" ? [a.copyFrom("a"), b.copyFrom("b")] : [a.copyFrom("b"), b.copyFrom("a")];
   expect(await world.outcome(Promise.all(copies))).toEqual([1_000, 1_000]);
+});
+
+describe("reading a query stream", () => {
+  class Feed extends DistributedActor.with({ queries: ["rates"] }) {
+    async *rates(): AsyncGenerator<number> {
+      for (let rate = 0; rate < 20; rate++) yield await sleep(this.context.clock, 50).then(() => rate);
+    }
+  }
+  async function wallet() {
+    const world = new StoredWorld();
+    const { boxes, system } = await world.add();
+    const feed = system.spawn(Feed);
+    const readAll = async () => {
+      for await (const _ of feed.rates());
+    };
+    return Object.assign(world, { box: boxes.get("ada"), readAll });
+  }
+
+  it("in a timer leaves a running method atomic", async () => {
+    await using world = await wallet();
+    await world.run(world.box, (_, { clock }) => void clock.schedule(1, world.readAll));
+    await world.clock.advance(200);
+    await world.run(world.box, refusedRename(world));
+    await world.clock.advance(1_000);
+    expect(world.stored("ada")).toBeUndefined();
+  });
+
+  it("commits nothing of a call with an idempotency key that has not written", async () => {
+    await using world = await wallet();
+    let runs = 0;
+    const script = world.script(async () => {
+      await world.readAll();
+      if (++runs === 1) throw new Error("the service responds with 503");
+    });
+    const call = () => world.outcome(withOptions(world.box, { idempotencyKey: "a" }).run(script));
+    expect([await call(), await call(), runs]).toEqual([expect.any(String), undefined, 2]);
+  });
+});
+
+it("an abort listener cannot publish a write that the restart has undone", async () => {
+  await using world = new StoredWorld({ reentrant: true });
+  const { boxes, system } = await world.add();
+  const room = boxes.get("lobby");
+  await world.run(room, (storage, { clock }) => void clock.schedule(100, () => storage.get("name")));
+  let published: Promise<unknown> | undefined;
+  const poll = world.call(room, async (_, { signal }) => {
+    signal.addEventListener("abort", () => {
+      published = topic(system, "news").publish("taken");
+    });
+    await once(signal, "abort");
+  });
+  await world.outcome(Promise.allSettled([poll, world.call(room, refusedRename(world))]));
+  expect(await world.outcome(Promise.resolve(published))).toBe("NOT_CONFIRMED");
+});
+
+it("the refused calls of users do not keep a healthy worker in a growing backoff", async () => {
+  await using world = new StoredWorld();
+  let reads = 0;
+  class Poller extends DistributedActor.with("rename") {
+    async run(signal: AbortSignal): Promise<void> {
+      for (; !signal.aborted; await sleep(world.clock, 100, signal)) reads += Number(!this.context.storage.get("name"));
+    }
+
+    async rename(): Promise<void> {
+      await refusedRename(world)(this.context.storage, this.context);
+    }
+  }
+  const system = await world.start();
+  const pollers = workers(system).host("poller", { actor: Poller, count: 1, store: world.storeOf(system) });
+  for (let round = 0; round < 20; round++) {
+    await world.clock.advance(10_000);
+    await world.outcome(pollers.get("0").rename());
+  }
+  expect(reads).toBeGreaterThan(0.8 * 2_000);
 });
