@@ -69,3 +69,21 @@ it.each([
   const kept = await world.clock.settle(Promise.all(keys.map((key) => after.get(key).has())));
   expect(new Set(kept)).toEqual(new Set([JSON.stringify(states[0])]));
 });
+
+it("a state moves if it has a cycle only in what is not sent", async () => {
+  class Ring extends Map<string, object> {
+    toJSON(): string[] {
+      return [...this.keys()];
+    }
+  }
+  const link: { next?: object } = {};
+  link.next = link;
+  states = [new Ring([["a", link]])];
+  await using world = new Simulation();
+  const [first, second] = await world.form(3);
+  await world.clock.settle(entities(first).host("note", Note).get("ring").take(0));
+  const after = entities(second).host("note", Note);
+  await world.clock.advance(3_000);
+  await world.clock.settle(first.shutdown());
+  expect(await world.clock.settle(after.get("ring").has())).toBe('["a"]');
+});

@@ -7,7 +7,7 @@ import { warnOfLostClasses } from "./lost-classes.js";
 import { BatchReader, BatchWriter } from "./value-batch.js";
 import { copyValue, ENVELOPE_LEVELS, packValue, unpackValue } from "./value-codec.js";
 
-/** From about 1,600 levels on, it depends on the compiler whether a node has enough stack to encode or decode a state. */
+/** From about 1,100 levels on, it depends on the compiler whether a node has enough stack to encode or decode a state. */
 const STATE_LEVELS = 1_000;
 
 /** Encodes and decodes values with the types and the limits of one node. `ActorServices` describes the public methods. */
