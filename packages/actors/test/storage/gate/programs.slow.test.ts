@@ -46,7 +46,7 @@ const EXCEPTIONS: readonly Exception[] = [
   },
   {
     rules: ["what has left the actor is stored", "periodic work goes on"],
-    says: "| a query | it cannot write or flush. While the query runs, it reads and sends like that query |",
+    says: "| a query | it cannot write or flush. While the query runs, it reads and sends like that query. After the instance has stopped, what it sends is refused |",
     applies: (program) => program.steps.some((step) => isQuery(borrowed(program, step))),
   },
   {
