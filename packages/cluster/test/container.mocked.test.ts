@@ -1,5 +1,6 @@
 import { createRequire } from "node:module";
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, JOIN_TOKENS } from "@rollcall/cluster";
+import { inMemoryDiscovery, merge, type ServiceDiscovery } from "@rollcall/core";
 import { registerJoinDefaults } from "@rollcall/join";
 import { SimulatedCluster, SimulatedRegistry } from "@rollcall/testkit";
 import { type DependencyContainer, container as global, type InjectionToken } from "tsyringe";
@@ -36,6 +37,32 @@ describe("the container of a system", () => {
     });
     await world.clock.advance(1_000);
     expect([world.registry.listing.length, other.listing.length]).toEqual([2, 2]);
+  });
+
+  type Register = (container: DependencyContainer, other: ServiceDiscovery, own: ServiceDiscovery) => unknown;
+  const use = (container: DependencyContainer, discovery: ServiceDiscovery) =>
+    container.registerInstance(JOIN_TOKENS.discovery, discovery);
+
+  it.each<[string, number, Register]>([
+    ["replaces", 1, (container, other) => use(container, other)],
+    [
+      "resolves and wraps",
+      0,
+      (container, other) => use(container, merge([container.resolve(JOIN_TOKENS.discovery), other])),
+    ],
+    ["merges", 0, (container, other, own) => use(container, merge([own, other]))],
+    ["repeats", 0, (container, _, own) => use(container, own)],
+  ])("that %s settings.discovery logs %i warnings", async (_, count, register) => {
+    await using world = new SimulatedCluster();
+    const warn = vi.fn();
+    const [own, other] = [inMemoryDiscovery([]), inMemoryDiscovery([])];
+    await world.start({
+      configure: (settings) => {
+        Object.assign(settings, { discovery: own, logger: { ...settings.logger, warn } });
+        settings.register = (container) => void register(container as DependencyContainer, other, own);
+      },
+    });
+    expect(warn.mock.calls.filter(([, message]) => message.includes("settings.discovery"))).toHaveLength(count);
   });
 
   it("ignores the global container unless the program asks for a container", async ({ onTestFinished }) => {

@@ -8,6 +8,7 @@ import {
 } from "@rollcall/join";
 import { ClusterError } from "@rollcall/membership";
 import { guardedLogger, loadTls } from "@rollcall/membership/internal";
+import { sourcesOf } from "../address/sources.js";
 import type { UsedBackend } from "../backend/use-backend.js";
 import { hasMethods } from "../setting-rules.js";
 import type { ClusterSettings } from "../settings.js";
@@ -68,10 +69,19 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
   // Await the result, because the program may return a promise although the type allows none.
   await settings.register?.(container.own);
 
+  const resolved = resolveDiscovery(container, discovery);
+  const isOfProgram = discovery !== undefined && backend?.settings.includes("discovery") !== true;
+  if (isOfProgram && !container.usesDefault(JOIN_TOKENS.discovery) && !contains(resolved.discovery, discovery)) {
+    const advice =
+      "remove one of them. To use both, resolve JOIN_TOKENS.discovery in settings.register, and merge it with the other";
+    const details = { used: resolved.discovery?.name, unused: discovery.name, advice };
+    logger().warn(details, "the container has a discovery, so this node does not look for nodes in settings.discovery");
+  }
+
   return {
     clock: clock(),
     logger: logger(),
-    ...resolveDiscovery(container, discovery),
+    ...resolved,
     nodeId,
     resolveNetwork: () => ({
       random: random(),
@@ -84,6 +94,11 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
       return createJoinScheduler(container.own);
     },
   };
+}
+
+/** Whether a discovery is the other one, or combines it with further ones. */
+function contains(whole: ServiceDiscovery | undefined, part: ServiceDiscovery): boolean {
+  return whole === part || (whole !== undefined && sourcesOf(whole).some((source) => contains(source, part)));
 }
 
 /** If the program has registered a second discovery beside that of the settings, the node announces itself in both. */
