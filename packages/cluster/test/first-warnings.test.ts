@@ -143,30 +143,55 @@ describe("a member", () => {
     expect(unreached(world).map((line) => line.length < 1_000)).toEqual([true, true]);
   });
 
-  it("does not warn of a member that has left at once", async () => {
-    await using world = worldWith(listing(hosts(3).map((host) => `${host}:7337`)));
-    const [first] = await startAt(world, hosts(3));
-    await world.clock.settle(Promise.resolve(first?.cluster.waitFor({ atLeast: 3 }).then(() => first.shutdown())));
-    await world.clock.advance(120_000);
-    expect(world.warnings).toEqual([]);
+  it("warns once on each side if a firewall splits a running cluster for good", async () => {
+    await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)), 1);
+    const [first] = await startAt(world, hosts(4));
+    await world.clock.advance(20_000);
+    world.network.partition(hosts(2), hosts(4).slice(2));
+    await world.clock.advance(3_600_000);
+    expect(unreached(world)).toEqual(Array(4).fill(expect.stringContaining("firewall")));
+    expect(first?.cluster.explain().unreached?.addresses).toEqual(["10.0.0.3:7337", "10.0.0.4:7337"]);
   });
 
-  it("does not warn in a rolling restart or a scale-in, and a later node warns once of the dead address", async () => {
+  it("does not warn in a rolling restart, and warns once of a node that stays in the list", async () => {
     await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)));
     for (const system of await startAt(world, hosts(4))) {
       await world.clock.advance(20_000);
       await world.clock.settle(system.shutdown());
-      await world.clock.advance(20_000);
+      await world.clock.advance(55_000);
       await startAt(world, [system.cluster.self.host]);
     }
-    await world.clock.advance(20_000);
-    const [gone, restarted] = world.running;
+    await world.clock.advance(120_000);
+    expect(world.warnings).toEqual([]);
+    const [gone] = world.running;
     await world.clock.settle(Promise.resolve(gone?.shutdown()));
     await world.clock.advance(600_000);
-    expect(world.warnings).toEqual([]);
-    await world.clock.settle(Promise.resolve(restarted?.shutdown()));
-    await startAt(world, [restarted?.cluster.self.host ?? ""]);
+    expect(world.warnings).toEqual(
+      Array(3).fill(expect.stringContaining(`join ${gone?.cluster.self.address} has failed`)),
+    );
+  });
+
+  it.each([
+    [3, 0],
+    [4, 3],
+  ])("beside three IPv4 members and %i silent IPv6 addresses, there are %i warnings", async (twins, warnings) => {
+    const v6 = Array.from({ length: twins }, (_, at) => `[fd00::${at + 1}]`);
+    await using world = worldWith(listing([...hosts(3), ...v6].map((host) => `${host}:7337`)));
+    await startAt(world, hosts(3));
     await world.clock.advance(600_000);
-    expect(world.warnings).toEqual([expect.stringContaining(`join ${gone?.cluster.self.address} has failed`)]);
+    expect(unreached(world)).toHaveLength(warnings);
+  });
+
+  it.each([
+    ["alone", 1],
+    ["with a peer", 2],
+  ])("%s, a node blames the proxy and not a firewall for an address that closes each connection", async (_, count) => {
+    await using world = worldWith(listing([...hosts(count), "10.9.9.9"].map((host) => `${host}:7337`)));
+    const proxy = await world.network.transport("10.9.9.9").listen(ABSENT, (connection) => connection.close());
+    await startAt(world, hosts(count));
+    await world.clock.advance(120_000);
+    await proxy.close();
+    expect(world.warnings.at(-1)).toMatch(/proxy.*settings\.node\.bindHost/);
+    expect(world.warnings.join()).not.toContain("firewall");
   });
 });

@@ -37,3 +37,4 @@ export const loadNodeAccess = () => import("./access/node-access.js");
 export const loadRecordKeeper = () => import("./node/record-keeper.js");
 export const loadSecretAuthentication = () => import("./connections/handshake/secret-session.js");
 export { PACKET_SIZE_HINT } from "./cluster-error.js";
+export { selectionValues } from "./settings/shared-settings.js";

@@ -25,7 +25,17 @@ export function kubernetesBackend({ lease: own, service: given, ...options }: Ku
     open({ system }) {
       const service = given ?? system;
       const discovery = createDiscovery(options.labelSelector === undefined ? { ...options, service } : options);
-      return { discovery, lease: kubernetesLease({ ...shared, service, ...own }) };
+      const lease = kubernetesLease({ ...shared, service, ...own });
+      return { discovery, lease, selection: { labelSelector: describeSelector(options.labelSelector) } };
     },
   });
+}
+
+/** The same string for the same labels, in whichever order an object has them. */
+function describeSelector(selector: KubernetesBackendOptions["labelSelector"]): string | undefined {
+  if (typeof selector !== "object") return selector;
+  return Object.entries(selector)
+    .map(([label, value]) => `${label}=${value}`)
+    .sort()
+    .join(",");
 }

@@ -37,7 +37,11 @@ export class StartLog {
     this.#hasCreated = true;
     const advice =
       "If this is not the first start with this database, data is missing: check the URL, and whether a tool has dropped them";
-    this.#logger.warn({ backend: this.#backend }, `created ${what}. ${advice}`);
+    this.warn(`created ${what}. ${advice}`);
+  }
+
+  warn(message: string): void {
+    this.#logger.warn({ backend: this.#backend }, message);
   }
 
   up(): void {

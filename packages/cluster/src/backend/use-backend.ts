@@ -8,6 +8,7 @@ import { SWIM_PRESETS, type SwimOptions } from "@rollcall/swim";
 import { hostIn } from "../address/gather-clues.js";
 import type { ClusterSettings } from "../settings.js";
 import { type Filled, placeOf } from "./assignments.js";
+import { checkSetup } from "./setup-check.js";
 import { StartLog } from "./start-log.js";
 import { type TurnedOff, turnedOffBy } from "./turned-off.js";
 
@@ -50,6 +51,8 @@ export interface UsedBackend extends AsyncDisposable {
   readonly store: Store | undefined;
   /** @internal */
   readonly sharedStore?: OpenBackend["sharedStore"];
+  /** @internal Undefined if the program has set another discovery. */
+  readonly selection?: OpenBackend["selection"];
   /** @internal Undefined if leases decide. */
   readonly record?: RecordSettings | undefined;
   /** @internal Where the access record lies, and which listing tells of older nodes. Undefined without a store. */
@@ -139,6 +142,8 @@ export async function useBackend(
   if (mayUseLoopback) fill("node.hostTimeoutMs", LAPTOP_TIMEOUT_MS);
   const { withoutRegistry = "auto" } = settings;
   const announces = settings.announce && settings.discovery !== undefined && canAnnounce(Object(settings.discovery));
+  const life = new AbortController();
+  if (isOwnDiscovery) void checkSetup(open, (message) => startLog.warn(message), life.signal);
   return {
     name: backend.name,
     settings: filled,
@@ -153,6 +158,7 @@ export async function useBackend(
     startLog,
     store: open.store,
     sharedStore: filled.includes("discovery") ? open.sharedStore : undefined,
+    selection: isOwnDiscovery ? open.selection : undefined,
     record: values && { values, leaseDetector, leastPatienceMs, holdMs: DOWNING.holdMs, withoutRegistry },
     database: access && { values: access, discovery: isOwnDiscovery ? open.discovery : undefined },
     generatesSecret,
@@ -160,7 +166,10 @@ export async function useBackend(
     ignoresSecretFile: isFromVariable && Boolean(file),
     mayChangePort: announces && !assigned.has("node.port") && settings.node?.bindPort === undefined,
     mayUseLoopback,
-    [Symbol.asyncDispose]: async () => await open[Symbol.asyncDispose](),
+    async [Symbol.asyncDispose]() {
+      life.abort();
+      await open[Symbol.asyncDispose]();
+    },
   };
 }
 

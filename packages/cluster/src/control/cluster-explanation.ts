@@ -45,8 +45,8 @@ export interface ClusterExplanation {
   readonly join: JoinExplanation;
   /** What to do if the node has found no other member, unless `join.situation` says that. */
   readonly joinAdvice?: string;
-  /** The addresses that have been listed for a minute, and have never led to this node or a member. Absent if none has. */
-  readonly unreached?: { readonly addresses: readonly string[]; readonly message: string };
+  /** The listed addresses that have had no member for a minute, and whose last attempt has failed. Absent if there is none. */
+  readonly unreached?: { readonly addresses: readonly string[]; readonly message: string; readonly advice?: string };
   /** Suspected and unreachable members, with reasons. */
   readonly failureDetector: SwimExplanation;
   /** Undefined if this node does not use actors. */

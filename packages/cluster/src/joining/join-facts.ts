@@ -5,7 +5,7 @@ import { withoutSecrets } from "@rollcall/core/internal";
 import type { JoinExplanation } from "@rollcall/join/scheduler";
 import { sourcesOf } from "../address/sources.js";
 
-type Listed = JoinExplanation["endpoints"][number];
+export type Listed = JoinExplanation["endpoints"][number];
 
 /** Number of addresses that are named for each outcome. */
 const NAMED = 5;
@@ -27,6 +27,17 @@ export function joinFacts(self: string, discovery: ServiceDiscovery | undefined,
 export function nameSome(endpoints: readonly Listed[]): string {
   const named = endpoints.slice(0, NAMED).map(({ endpoint }) => endpoint);
   return `${named.join(", ")}${endpoints.length > NAMED ? ` and ${endpoints.length - NAMED} more` : ""}`;
+}
+
+/** The host of `host:port` or `[v6]:port`. */
+export function hostOf(endpoint: string): string {
+  return endpoint.replace(/^\[|\]?:\d+$/g, "");
+}
+
+/** Undefined for a name. */
+export function familyOf(host: string): 4 | 6 | undefined {
+  if (host.includes(":")) return 6;
+  return /^[\d.]+$/.test(host) ? 4 : undefined;
 }
 
 function outcomeOf({ lastCode, state }: Listed): string {

@@ -1,17 +1,14 @@
 import { type Clock, DeadlineTimer, formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
 import type { JoinExplanation } from "@rollcall/join/scheduler";
 import type { Logger } from "@rollcall/membership";
-import { type JoiningNode, joinAdvice, mayBeSplit } from "./join-diagnosis.js";
+import { type JoiningNode, joinAdvice, mayBeSplit, unreachedAdvice } from "./join-diagnosis.js";
 import { joinFacts, nameSome } from "./join-facts.js";
-import { UnknownAddresses } from "./unknown-addresses.js";
+import { VacantAddresses } from "./vacant-addresses.js";
 
 /** The pause between two checks, and so the time after which a node that is alone says why. In milliseconds. */
 const CHECK_MS = 5_000;
-/** The time from a changed listing to the next check, in milliseconds. Changes in between share that check. */
-const AFTER_LISTING_MS = 1_000;
-const UNREACHED_ADVICE =
-  "if nodes run there, they may have formed a second cluster: open their TCP ports in the firewall, and check that this " +
-  "machine can reach their settings.node.host and port. If no node runs there, you can remove the addresses from the listing";
+/** The time from a change of the listing or the members to the next check, in milliseconds. Changes in between share that check. */
+const AFTER_CHANGE_MS = 1_000;
 
 interface WarningParts {
   readonly clock: Clock;
@@ -20,13 +17,13 @@ interface WarningParts {
 }
 
 /**
- * Warns once for each cause that keeps a new node alone, and once of listed addresses that a member has never reached.
- * A member that has reached all listed addresses sets no timer.
+ * Warns once for each cause that keeps a new node alone, and once of a listed address that has had no member for a
+ * minute, if the last attempt to join it has failed. While all listed addresses have members, the node sets no timer.
  */
 export class JoinWarnings {
   readonly #node: JoiningNode;
   readonly #parts: WarningParts;
-  readonly #unknown = new UnknownAddresses();
+  readonly #vacant = new VacantAddresses();
   readonly #aloneTimer: DeadlineTimer;
   readonly #listingTimer: DeadlineTimer;
   readonly #warnedCauses = new Set<string>();
@@ -44,13 +41,9 @@ export class JoinWarnings {
     this.#aloneTimer.ringAt(this.#parts.clock.now() + CHECK_MS);
   }
 
-  listingChanged(): void {
-    if (!this.#node.settings.client) this.#listingTimer.ringBy(this.#parts.clock.now() + AFTER_LISTING_MS);
-  }
-
-  sawMember(address: string): void {
-    this.#unknown.sawMember(address);
-    if (this.#unknown.has("warned")) this.listingChanged();
+  /** Must be called when the listing or the members have changed. */
+  changed(): void {
+    if (!this.#node.settings.client) this.#listingTimer.ringBy(this.#parts.clock.now() + AFTER_CHANGE_MS);
   }
 
   stop(): void {
@@ -59,10 +52,11 @@ export class JoinWarnings {
   }
 
   /** See `ClusterExplanation.unreached`. */
-  explain(join: JoinExplanation): { addresses: string[]; message: string } | undefined {
+  explain(join: JoinExplanation): { addresses: string[]; message: string; advice: string } | undefined {
     const unreached = this.#unreached(join);
     if (unreached.length === 0) return undefined;
-    return { addresses: unreached.map(({ endpoint }) => endpoint), message: this.#describe(join, unreached) };
+    const addresses = unreached.map(({ endpoint }) => endpoint);
+    return { addresses, message: this.#describe(join, unreached), advice: unreachedAdvice(unreached) };
   }
 
   #checkAlone(): void {
@@ -84,8 +78,8 @@ export class JoinWarnings {
     if (status === "joining") logger.warn({ situation: situation.message, ...details }, "this node is not up yet");
     else if (advice !== undefined || (code === "UNREACHABLE" && mayBeSplit(this.#node) && !settings.client)) {
       logger.warn(details, "this node has formed a cluster without the listed nodes");
-      this.#unknown.update(join.endpoints, clock.now());
-      this.#unknown.markWarned(join.endpoints);
+      this.#vacant.update(join, clock.now());
+      this.#vacant.markWarned(join.endpoints);
     } else return;
     this.#warnedCauses.add(cause);
   }
@@ -93,25 +87,25 @@ export class JoinWarnings {
   #checkListing(): void {
     const { clock, logger } = this.#parts;
     const join = this.#node.scheduler.explain();
-    this.#unknown.update(join.endpoints, clock.now());
+    this.#vacant.update(join, clock.now());
     const unreached = this.#unreached(join);
-    if (!this.#unknown.areWarned(unreached)) {
+    if (!this.#vacant.areWarned(unreached)) {
       // Cover the addresses of a long listing that wait for their first attempt, too.
-      this.#unknown.markWarned(this.#unknown.overdue(join.endpoints, clock.now()));
-      const details = { join: this.#describe(join, unreached), advice: UNREACHED_ADVICE };
+      this.#vacant.markWarned(this.#vacant.overdue(join, clock.now()));
+      const details = { join: this.#describe(join, unreached), advice: unreachedAdvice(unreached) };
       logger.warn(details, "listed addresses have not joined this cluster");
     }
-    if (this.#unknown.has("unknown")) this.#listingTimer.ringBy(clock.now() + CHECK_MS);
+    if (this.#vacant.hasUnwarned) this.#listingTimer.ringBy(clock.now() + CHECK_MS);
   }
 
-  #unreached({ endpoints }: JoinExplanation): JoinExplanation["endpoints"] {
+  #unreached(join: JoinExplanation): JoinExplanation["endpoints"] {
     if (this.#node.shell.core.self?.status !== "up") return [];
-    return this.#unknown.overdue(endpoints, this.#parts.clock.now()).filter(({ lastCode }) => lastCode !== undefined);
+    return this.#vacant.overdue(join, this.#parts.clock.now()).filter(({ lastCode }) => lastCode !== undefined);
   }
 
   #describe(join: JoinExplanation, unreached: JoinExplanation["endpoints"]): string {
     const reason = unreached[0]?.lastReason?.replace(/\.$/, "");
-    return `For a minute, each attempt to join ${nameSome(unreached)} has failed (${reason}). ${this.#facts(join)}`;
+    return `The last attempt to join ${nameSome(unreached)} has failed (${reason}), and no member has been there for a minute. ${this.#facts(join)}`;
   }
 
   #facts(join: JoinExplanation): string {

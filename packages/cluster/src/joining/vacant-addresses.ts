@@ -1,61 +1,60 @@
 import type { JoinExplanation } from "@rollcall/join/scheduler";
+import { familyOf, hostOf } from "./join-facts.js";
 
 type Endpoints = JoinExplanation["endpoints"];
 
-/** How long an address can be listed before its node responds, in milliseconds. */
+/** How long a listed address can be without a member before the node warns, in milliseconds. A restart takes less. */
 const PATIENCE_MS = 60_000;
-/** Number of members' addresses that are remembered. */
-const REMEMBERED = 1_000;
 
-interface ListedAddress {
+interface Vacancy {
   readonly since: number;
-  /** `known`: it has led to this node or to a member, so a later failure is a leave or a crash. */
-  state: "unknown" | "warned" | "known";
+  isWarned: boolean;
 }
 
-/** The listed addresses that have never led to this node or to a member. An address that leaves the listing is forgotten. */
-export class UnknownAddresses {
-  #listed = new Map<string, ListedAddress>();
-  /** The addresses of the latest members. A member can come and go between two updates. */
-  readonly #ofMembers = new Set<string>();
+/** The listed addresses that have no member. An address is forgotten when it gets a member, or leaves the listing. */
+export class VacantAddresses {
+  #vacant = new Map<string, Vacancy>();
 
-  has(state: ListedAddress["state"]): boolean {
-    return [...this.#listed.values()].some((address) => address.state === state);
+  /** Whether a warning may still become due. */
+  get hasUnwarned(): boolean {
+    return [...this.#vacant.values()].some(({ isWarned }) => !isWarned);
   }
 
-  update(endpoints: Endpoints, now: number): void {
-    const before = this.#listed;
-    this.#listed = new Map();
-    for (const { endpoint, listed, state } of endpoints) {
-      if (!listed) continue;
-      const address = before.get(endpoint) ?? { since: now, state: "unknown" };
-      if (state === "self" || state === "joined" || this.#ofMembers.has(endpoint)) address.state = "known";
-      this.#listed.set(endpoint, address);
-    }
+  update(join: JoinExplanation, now: number): void {
+    const vacancyOf = (endpoint: string) => this.#vacant.get(endpoint) ?? { since: now, isWarned: false };
+    this.#vacant = new Map(vacantIn(join).map(({ endpoint }) => [endpoint, vacancyOf(endpoint)]));
   }
 
-  sawMember(endpoint: string): void {
-    this.#ofMembers.delete(endpoint);
-    this.#ofMembers.add(endpoint);
-    if (this.#ofMembers.size > REMEMBERED) this.#ofMembers.delete(this.#ofMembers.values().next().value as string);
-  }
-
-  /** The addresses that have been listed for a minute, and are still not known. */
-  overdue(endpoints: Endpoints, now: number): Endpoints {
-    return endpoints.filter(({ endpoint, listed }) => {
-      const address = this.#listed.get(endpoint);
-      return listed && address !== undefined && address.state !== "known" && now >= address.since + PATIENCE_MS;
-    });
+  /** The addresses that have had no member for a minute. */
+  overdue(join: JoinExplanation, now: number): Endpoints {
+    return vacantIn(join).filter(({ endpoint }) => now >= (this.#vacant.get(endpoint)?.since ?? now) + PATIENCE_MS);
   }
 
   areWarned(endpoints: Endpoints): boolean {
-    return endpoints.every(({ endpoint }) => this.#listed.get(endpoint)?.state === "warned");
+    return endpoints.every(({ endpoint }) => this.#vacant.get(endpoint)?.isWarned);
   }
 
   markWarned(endpoints: Endpoints): void {
     for (const { endpoint } of endpoints) {
-      const address = this.#listed.get(endpoint);
-      if (address?.state === "unknown") address.state = "warned";
+      const vacancy = this.#vacant.get(endpoint);
+      if (vacancy !== undefined) vacancy.isWarned = true;
     }
   }
+}
+
+const hasMember = ({ state }: Endpoints[number]) => state === "self" || state === "joined";
+
+/**
+ * A DNS name with A and AAAA records lists each node twice, and a node listens on only one of its addresses. So a node
+ * with peers leaves out a family in which no address has a member. If that family has more addresses than the other,
+ * some of them belong to further machines.
+ */
+function vacantIn({ endpoints, members }: JoinExplanation): Endpoints {
+  const listed = endpoints.filter((each) => each.listed);
+  const families = Map.groupBy(listed, ({ endpoint }) => familyOf(hostOf(endpoint)));
+  const countOf = (family: 4 | 6) => families.get(family)?.length ?? 0;
+  return [...families].flatMap(([family, addresses]) => {
+    const mayBeTwins = family !== undefined && addresses.length <= countOf(family === 4 ? 6 : 4);
+    return mayBeTwins && members > 1 && !addresses.some(hasMember) ? [] : addresses.filter((each) => !hasMember(each));
+  });
 }

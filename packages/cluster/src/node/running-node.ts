@@ -11,7 +11,7 @@ import {
   type Transport,
   UniqueNode,
 } from "@rollcall/membership";
-import { FatalLossWatch, nodeSituation, type RecordPart } from "@rollcall/membership/internal";
+import { FatalLossWatch, nodeSituation, type RecordPart, selectionValues } from "@rollcall/membership/internal";
 import { type Protection, protect, readAccessRules } from "../access/protection.js";
 import type { AddressWatch } from "../address/address-watch.js";
 import { type AddressOrigin, watchAddress } from "../address/own-address.js";
@@ -192,6 +192,7 @@ export class RunningNode {
       onExpelled: (reason, isAtOnce) => this.#ending.expel(reason, isAtOnce),
       ownsInstances: () => (this.actors.running?.handover?.instances ?? 0) > 0,
       sharedValues: {
+        ...selectionValues(this.backend?.selection),
         lease: settings.lease?.name ?? "not set",
         "actors.types": `[${settings.actors.types
           .map(({ name }) => name)
@@ -255,7 +256,7 @@ export class RunningNode {
     this.leases?.start();
     this.addressWatch?.start(() => this.#addressReplaced());
     this.scheduler.start((listing) => {
-      this.joinWarnings.listingChanged();
+      this.joinWarnings.changed();
       this.sharedAddress.listed(listing);
       this.sharedService.listed(listing);
       this.#testWorkers?.listed(listing);
@@ -278,7 +279,7 @@ export class RunningNode {
     if (!this.settings.client) this.leases?.fences?.changed(change);
     this.actors.running?.changed(change);
     this.#testWorkers?.check();
-    if (change.kind === "membership") this.joinWarnings.sawMember(formatEndpoint(change.member.node));
+    if (change.kind === "membership") this.joinWarnings.changed();
     if (change.kind === "leadership") {
       this.#logger.info({ leader: change.to?.node.toString() }, "leader changed");
       return;

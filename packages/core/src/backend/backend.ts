@@ -32,6 +32,14 @@ export interface BackendParts {
   /** @internal Ensures that only one service at a time uses the store. */
   readonly sharedStore?: SharedStore | undefined;
   readonly defaults?: BackendDefaults | undefined;
+  /**
+   * The options by which the discovery selects among the instances of its service, such as `{ tag }`. They do not
+   * separate clusters, because the member list decides who joins. So members compare them, and warn of a difference.
+   * Name an option also if it is not set, with the value `undefined`.
+   */
+  readonly selection?: Readonly<Record<string, string | undefined>> | undefined;
+  /** @internal Asks the server whether the options fit it. Resolves to a warning if they do not. */
+  readonly checkSetup?: ((signal: AbortSignal) => Promise<string | undefined>) | undefined;
 }
 
 /** What the server means for the settings of a node. */

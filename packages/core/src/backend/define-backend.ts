@@ -25,7 +25,15 @@ export function defineBackend(definition: BackendDefinition): Backend {
     name,
     open(context) {
       const parts = definition.open(context);
-      const { defaults = {}, discovery, lease, sharedStore, store } = Object(parts) as BackendParts;
+      const {
+        checkSetup,
+        defaults = {},
+        discovery,
+        lease,
+        selection,
+        sharedStore,
+        store,
+      } = Object(parts) as BackendParts;
       const isDiscovery = typeof discovery?.subscribe === "function";
       requireOption(name, "the result of open", isDiscovery, "an object with a discovery, and no promise");
       const owned = [discovery, lease, store].filter((part) => part !== undefined);
@@ -35,6 +43,8 @@ export function defineBackend(definition: BackendDefinition): Backend {
         lease,
         store,
         ...(sharedStore && { sharedStore }),
+        ...(selection && { selection }),
+        ...(checkSetup && { checkSetup }),
         defaults,
         [Symbol.asyncDispose]() {
           disposed ??= disposeAll(owned).finally(() => parts.dispose?.());

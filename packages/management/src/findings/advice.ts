@@ -10,7 +10,7 @@ export const BRIDGE_ADVICE =
 export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: string, todo: string] | undefined>> = {
   UNAUTHENTICATED: [
     "it does not have the secret of the members",
-    "Give it their secret (settings.secret) and their backend, or stop it if it does not belong here.",
+    "Give it their secret (settings.secret) and their backend, or stop it if it does not belong here. For another environment, use another name of the system or another service, because only these separate the clusters of one backend.",
   ],
   CERTIFICATE_REFUSED: [
     "one side does not accept the certificate of the other",
@@ -77,6 +77,12 @@ export const JOIN_ADVICE: Readonly<Record<JoinSituation, readonly [why: string, 
     "Check whether they run, and whether a firewall is between them and this node.",
   ],
 };
+
+/** In place of `UNREACHABLE` if all listed addresses accept connections, so that no firewall can be the cause. */
+export const HANDSHAKE_ADVICE = [
+  "the handshake with the listed ones fails",
+  "Correct what the reason says: most often the port, a proxy, or settings.tls.",
+] as const;
 
 /** The same for an address that did not answer as a node does. */
 export const NO_ANSWER_ADVICE = [

@@ -1,6 +1,6 @@
 import { addressOf } from "@rollcall/core/internal";
 import type { MemberReport, NodeReport } from "../reports.js";
-import { JOIN_ADVICE } from "./advice.js";
+import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import type { RelatedFinding } from "./outages.js";
@@ -56,8 +56,15 @@ function isStarting(report: NodeReport): boolean {
 
 /** The node's own advice considers its settings. */
 function adviceOn({ join, joinAdvice }: NonNullable<NodeReport["explanation"]>): [why: string, todo: string] {
-  const [why, todo] = JOIN_ADVICE[join.situation.code];
-  return [why, joinAdvice ? `${joinAdvice.charAt(0).toUpperCase()}${joinAdvice.slice(1)}.` : todo];
+  const { endpoints, situation } = join;
+  const responds =
+    endpoints.some(({ lastCode }) => lastCode) && !endpoints.some(({ lastCode }) => lastCode?.startsWith("CONNECT_"));
+  const [why, todo] = situation.code === "UNREACHABLE" && responds ? HANDSHAKE_ADVICE : JOIN_ADVICE[situation.code];
+  return [why, joinAdvice ? sentence(joinAdvice) : todo];
+}
+
+function sentence(advice: string): string {
+  return `${advice.charAt(0).toUpperCase()}${advice.slice(1)}.`;
 }
 
 function notUp({ node, explanation }: NodeReport, severity: Finding["severity"]): Finding[] {
@@ -152,13 +159,18 @@ function unreached(clusterReport: ClusterReport): Finding[] {
   const all = reports.flatMap(({ explanation }) => explanation?.unreached ?? []);
   const addresses = [...new Set(all.flatMap(({ addresses }) => addresses)).difference(new Set(known))].sort();
   if (addresses.length === 0) return [];
+  const first = all.find((each) => each.addresses.includes(addresses[0] as string));
   return [
     {
       code: "LISTED_NOT_JOINED",
       severity: "notice",
       what: `${enumerate(addresses)} ${addresses.length === 1 ? "is listed, and has" : "are listed, and have"} not joined.`,
-      todo: "If nodes run there, they may have formed a second cluster: open their ports in the firewall, and check that the members can reach their settings.node.host and port. If no node runs there, you can remove the addresses from the listing.",
-      more: all.find((each) => each.addresses.includes(addresses[0] as string))?.message,
+      // Nodes of earlier releases give no advice.
+      todo: sentence(
+        first?.advice ??
+          "if nodes run there, they may have formed a second cluster: correct what the reason says. If no node runs there, you can remove the addresses from the listing",
+      ),
+      more: first?.message,
     },
   ];
 }

@@ -29,6 +29,9 @@ function suspended({ reports }: ClusterReport): Finding[] {
   return [{ code: "SUSPENDED_BY_PARTITION", severity: "critical", what, todo }];
 }
 
+/** See `SettingDifference.setting`. Not imported, because this code also runs in the browser. */
+const SELECTION_PREFIX = "backend.";
+
 function differentSettings({ reports }: ClusterReport): Finding[] {
   const values = reports.flatMap(({ explanation, node }) =>
     (explanation?.differentSettings ?? []).flatMap(({ here, nodes, setting, there }) => [
@@ -40,12 +43,20 @@ function differentSettings({ reports }: ClusterReport): Finding[] {
     const uses = [...Map.groupBy(ofSetting, ({ value }) => value)].map(([value, nodes]) => {
       return `${excerpt(value, MAX_MESSAGE)} on ${enumerate([...new Set(nodes.map(({ address }) => address))].sort())}`;
     });
+    const more = `${uses.sort().join("; ")}.`;
+    // Tags for zones or canaries are legitimate.
+    if (setting.startsWith(SELECTION_PREFIX)) {
+      const what = `Members differ in the option ${excerpt(setting.slice(SELECTION_PREFIX.length))} of their backend, and still form one cluster.`;
+      const todo =
+        "Nothing, if they belong together. Only the name of the system or the option service separates clusters.";
+      return { code: "SETTINGS_DIFFER", severity: "notice", what, todo, more };
+    }
     return {
       code: "SETTINGS_DIFFER",
       severity: "warning",
       what: `Members differ in settings.${excerpt(setting)}, which has to be the same on all of them.`,
       todo: "Finish the rolling change, or restart the nodes that have the wrong value.",
-      more: `${uses.sort().join("; ")}.`,
+      more,
     };
   });
 }

@@ -40,7 +40,14 @@ const AGAIN_MS = 30_000;
 /** Rejections that come from another process than the peer. */
 const OTHER_PROCESS: ReadonlySet<RejectionCode> = new Set(["SELF", "UNAUTHENTICATED", "WRONG_SYSTEM", "WRONG_TARGET"]);
 
-const adviceFor = ({ host, port }: Endpoint) => `${hostAdvice(host)}. The firewall has to allow TCP port ${port}`;
+/** @param reason why the address fails. It can come from another node, so only its text says whether the address is silent */
+function adviceFor({ host, port }: Endpoint, reason: string): string {
+  const isSilent = /Cannot connect to|No response from/.test(reason);
+  const more = isSilent
+    ? `The firewall has to allow TCP port ${port}`
+    : "If a proxy forwards the port to loopback, the node needs settings.node.bindHost";
+  return `${hostAdvice(host)}. ${more}`;
+}
 
 /**
  * Checks the advertised address of a peer that was met at another address. A wrong one would go unnoticed until the
@@ -94,7 +101,7 @@ export class AdvertisedAddresses {
       address: formatEndpoint(view.self),
       peer: association.peer.toString(),
       reason,
-      advice: adviceFor(view.self),
+      advice: adviceFor(view.self, reason),
     };
     logger.warn(details, "another node cannot reach this node at its advertised address");
   }
@@ -145,7 +152,7 @@ export class AdvertisedAddresses {
     if (!isAlive || doubt.failures < CHECK_AFTER_MS.length) return;
     if (doubt.reason === undefined) {
       const usedInstead = doubt.listed && formatEndpoint(doubt.listed);
-      const details = { peer: peer.toString(), reason, usedInstead, advice: adviceFor(peer) };
+      const details = { peer: peer.toString(), reason, usedInstead, advice: adviceFor(peer, reason) };
       logger.warn(details, "a member does not respond at its advertised address");
     }
     doubt.reason = reason;

@@ -9,7 +9,7 @@ export type SharedValues = Readonly<Record<string, string>>;
 
 /** A setting in which members differ from this node. */
 export interface SettingDifference {
-  /** Its name below `settings`, such as `downing`. */
+  /** Its name below `settings`, such as `downing`. Members may differ in the options that begin with `backend.`. */
   readonly setting: string;
   readonly here: string;
   readonly there: string;
@@ -19,6 +19,28 @@ export interface SettingDifference {
 
 /** Longer values are cut, and end with their hash. */
 const MAX_VALUE_LENGTH = 300;
+
+/** The names of the options by which a backend selects instances begin so. Members may differ in these. */
+const SELECTION_PREFIX = "backend.";
+
+/** @param selection see `BackendParts.selection` */
+export function selectionValues(selection: Readonly<Record<string, string | undefined>> = {}): SharedValues {
+  return Object.fromEntries(
+    Object.entries(selection).map(([option, value]) => [
+      SELECTION_PREFIX + option,
+      value === undefined ? "not set" : JSON.stringify(value),
+    ]),
+  );
+}
+
+const DIFFERENT_SETTING = {
+  message: "a setting that has to be the same on all nodes differs",
+  advice: "use the same value on all nodes; during a rolling change, this ends with the last restart",
+};
+const DIFFERENT_SELECTION = {
+  message: "the backend of another member selects other instances, but both nodes are in one cluster",
+  advice: "nothing, if the nodes belong together. Only the name of the system or the option service separates clusters",
+};
 
 export function sharedValues(settings: MembershipSettings): SharedValues {
   const { admission, downing, failureDetector, formation, leadership } = settings;
@@ -60,9 +82,9 @@ export class SharedSettings {
       const key = `${setting} ${there}`;
       const difference = this.#differences.get(key) ?? { setting, here, there, nodes: new Map() };
       if (difference.nodes.size === 0) {
-        const advice = "use the same value on all nodes; during a rolling change, this ends with the last restart";
+        const { advice, message } = setting.startsWith(SELECTION_PREFIX) ? DIFFERENT_SELECTION : DIFFERENT_SETTING;
         const details = { setting: `settings.${setting}`, here, there, peer: peer.toString(), advice };
-        this.#logger.warn(details, "a setting that has to be the same on all nodes differs");
+        this.#logger.warn(details, message);
       }
       this.#differences.set(key, difference);
       difference.nodes.set(peer.id, peer);

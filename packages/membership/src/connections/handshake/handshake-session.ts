@@ -60,7 +60,8 @@ export const ONLY_ANSWERING_SIDE =
   "the node that responds has a secret and the one that dials has none: set the same settings.secret on every node";
 export const NOTHING_IN_COMMON =
   "the two nodes have no secret in common: the first settings.secret of the node that dials must be one of those of the " +
-  "node that responds. If it is, another process may intercept the connection";
+  "node that responds. If it is, another process may intercept the connection. For another environment, use another " +
+  "name of the system or another service instead, because only these separate the clusters of one backend";
 
 export function unread(code: Reject["code"], reason: string): Unread {
   return { kind: "unread", because: { kind: "reject", code, reason } };

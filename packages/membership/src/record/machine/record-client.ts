@@ -148,7 +148,8 @@ export class RecordClient {
     const warning = (message: string) => ({ kind: "log", level: "warn", details: where, message }) as const;
     if (isOlder && restoresRecord()) {
       this.#expected = { version };
-      this.write(rebuilt(known, {}), now, [warning(`${what}, so this node has written it again. Look for a restore`)]);
+      const causes = version === undefined ? "a restore, or for members that use a second registry" : "a restore";
+      this.write(rebuilt(known, {}), now, [warning(`${what}, so this node has written it again. Look for ${causes}`)]);
       return false;
     }
     if (isDamaged && this.readAt === -Infinity) emit(warning(`${what}, and the cluster will replace it`));
