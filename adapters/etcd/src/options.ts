@@ -34,8 +34,8 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
   /** Name of the service, the same on all nodes of a system, such as `orders-cluster`. Any string without a slash. */
   readonly service: string;
   /**
-   * URLs of the etcd servers, `http://host:port` or `https://host:port`. One is enough. The adapter tries several in
-   * random order. Default `http://127.0.0.1:2379`.
+   * URLs of the etcd servers, `http://host:port` or `https://host:port`. One is enough. Give several in an array,
+   * or in one string with commas between them. The adapter tries them in random order. Default `http://127.0.0.1:2379`.
    */
   readonly url?: string | readonly string[];
   /** Older name of `url`. */
@@ -286,7 +286,12 @@ function isUser(value: unknown): value is EtcdUser {
 }
 
 function originsOf(urls: unknown): (string | undefined)[] {
-  return (Array.isArray(urls) ? urls : [urls]).map(originOf);
+  return (Array.isArray(urls) ? urls : [urls]).flatMap(splitAtCommas).map(originOf);
+}
+
+/** Splits a list as `ETCDCTL_ENDPOINTS` has it. A comma separates only if another URL follows. */
+function splitAtCommas(list: unknown): unknown[] {
+  return typeof list === "string" ? list.split(/,(?=\s*https?:\/\/)/i) : [list];
 }
 
 function originOf(text: unknown): string | undefined {

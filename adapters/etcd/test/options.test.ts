@@ -2,7 +2,7 @@ import { isDiscoveryError } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Logins } from "../src/api/logins.js";
 import { ETCD_DEFAULTS, type EtcdDiscoveryOptions, etcdDiscovery } from "../src/index.js";
-import { checkOptions } from "../src/options.js";
+import { checkLeaseOptions, checkOptions } from "../src/options.js";
 
 const SECRET = "open-sesame";
 
@@ -86,5 +86,38 @@ describe("options", () => {
       expect((error as Error).message).toMatch(new RegExp(`^etcdDiscovery: ${option} must be `));
       expect((error as Error).message).not.toContain(SECRET);
     }
+  });
+});
+
+describe.each([
+  ["a discovery", checkOptions],
+  ["a lease", checkLeaseOptions],
+])("several URLs in one string, for %s", (_, check) => {
+  const urlsOf = (url: string | string[]) => check({ service: "orders", url }).urls;
+
+  it.each([
+    ["http://a:1,http://b:2", ["http://a:1", "http://b:2"]],
+    ["https://a/ , HTTPS://b, https://[::1]:3", ["https://a", "https://b", "https://[::1]:3"]],
+    [
+      ["http://a,http://b", "http://c"],
+      ["http://a", "http://b", "http://c"],
+    ],
+  ])("the url %j names the servers %j", (url, urls) => {
+    expect(urlsOf(url)).toEqual(urls);
+  });
+
+  it.each([
+    "http://a:1,",
+    "http://a:1,b:2",
+    "http://a:1,http://b:2/v3",
+    `http://root:12,http://${SECRET}@a:1`,
+    `http://a:1/?token=${SECRET},http://b:2`,
+  ])("the url %s is refused, and the error does not quote it", (url) => {
+    expect(() => urlsOf(url)).toThrow("url must be");
+    expect(() => urlsOf(url)).not.toThrow(SECRET);
+  });
+
+  it("with the option tls, each URL has to be an https URL", () => {
+    expect(() => check({ service: "orders", url: "https://a,http://b", tls: {} })).toThrow("https URLs");
   });
 });

@@ -90,3 +90,40 @@ describe("options", () => {
     expect(natsDiscovery(options).name).toBe("nats(orders)");
   });
 });
+
+describe("several servers in one string", () => {
+  const serversOf = (url: string | string[]) => checkOptions({ service: "orders", url }).servers;
+
+  it.each([
+    ["nats://a:1,nats://b:2", ["a:1", "b:2"]],
+    ["a:1 , nats://b, [::1]:3", ["a:1", "b:4222", "[::1]:3"]],
+    [
+      ["a,b", "c"],
+      ["a:4222", "b:4222", "c:4222"],
+    ],
+    ["ws://a:1,ws://b:2", ["ws://a:1", "ws://b:2"]],
+    ["wss://a/x,y , WSS://b/x,y", ["wss://a:443/x,y", "wss://b:443/x,y"]],
+  ])("the url %j names the servers %j", (url, servers) => {
+    expect(serversOf(url)).toEqual(servers);
+  });
+
+  it.each(["wss://a:443/x,y", "wss://a:443/x,b:4222", "ws://a:80/x,wsx", "ws://a:80/x,"])(
+    "the WebSocket URL %s keeps the comma in its path",
+    (url) => {
+      expect(serversOf(url)).toEqual([url]);
+    },
+  );
+
+  it.each([
+    "a,",
+    "a,,b",
+    "a,ws://b",
+    "nats://hush,hush@a",
+    "nats://me:12,hush@a:4222",
+    "ws://me:12,ws://hush@a",
+    "ws://a/?token=hush,ws://b",
+  ])("the url %s is refused, and the error does not quote it", (url) => {
+    expect(() => serversOf(url)).toThrow("url must be");
+    expect(() => serversOf(url)).not.toThrow("hush");
+  });
+});

@@ -33,9 +33,10 @@ export interface NatsDiscoveryOptions extends AdapterOptions {
    */
   readonly prefix?: string;
   /**
-   * NATS servers as `host:port` or `nats://host:port`, without credentials; the port is 4222 if none is given. The adapter tries them in random order, and then
-   * the servers that the NATS cluster advertises. Name several, so that one may be down. For WebSocket, all are URLs
-   * such as `wss://nats.example.com/path`, without the option `tls`. Default `127.0.0.1:4222`.
+   * NATS servers as `host:port` or `nats://host:port`, without credentials; the port is 4222 if none is given. Name several,
+   * so that one may be down: in an array, or in one string with commas between them. The adapter tries them in random order,
+   * and then the servers that the NATS cluster advertises. For WebSocket, all are URLs such as `wss://nats.example.com/path`,
+   * without the option `tls`, and a comma separates only before `ws://` or `wss://`. Default `127.0.0.1:4222`.
    */
   readonly url?: string | readonly string[];
   /** Older name of `url`. */
@@ -114,7 +115,7 @@ const RULES: OptionRules<Omit<NatsDiscoveryOptions, Alias>> = {
   service: { ...words, isRequired: true },
   prefix: words,
   url: {
-    what: 'host:port, such as "10.0.0.5:4222", or an array of them; a user goes into auth, TLS into tls',
+    what: 'host:port, such as "10.0.0.5:4222", or several in an array or with commas between them; a user goes into auth, TLS into tls',
     holds: (value) => readServers(value).length > 0 && !readServers(value).includes(undefined),
     isSecret: true,
   },
@@ -152,15 +153,21 @@ export function checkOptions(options: NatsDiscoveryOptions): CheckedOptions {
 }
 
 function readServers(servers: unknown): (string | undefined)[] {
-  return [servers].flat().map(readServer);
+  return [servers].flat().map(String).flatMap(splitAtCommas).map(readServer);
+}
+
+/** The path of a WebSocket URL can contain commas, so there a comma separates only if another such URL follows. */
+function splitAtCommas(list: string): string[] {
+  const separator = /^\s*wss?:/i.test(list) ? /,(?=\s*wss?:\/\/)/i : ",";
+  return list.split(separator).map((server) => server.trim());
 }
 
 /** `host:port`, if it can be read as a server. Credentials in it would be ignored by the client, so they are refused. */
-function readServer(server: unknown): string | undefined {
-  if (hasUnencodedPassword(String(server))) return undefined;
+function readServer(server: string): string | undefined {
+  if (hasUnencodedPassword(server)) return undefined;
   try {
-    if (/^wss?:/i.test(String(server))) return readWebSocket(new URL(String(server)));
-    return formatEndpoint(parseEndpoint(String(server).replace(/^nats:\/\//, ""), 4222));
+    if (/^wss?:/i.test(server)) return readWebSocket(new URL(server));
+    return formatEndpoint(parseEndpoint(server.replace(/^nats:\/\//, ""), 4222));
   } catch {
     return undefined;
   }
