@@ -44,6 +44,67 @@ tests:
           - labels: '{alertname="RollcallMemberUnreachable", address="a:1"}'
             value: 1
 
+  - name: two machines with a cluster each, whose nodes have the same addresses
+    interval: 30s
+    input_series:
+      - series: system:rollcall_members:expected{system="shop"}
+        values: 4x30
+      - series: rollcall_members{system="shop", instance="a", address="127.0.0.1:1", status="up", reachability="reachable"}
+        values: 2x30
+      - series: rollcall_members{system="shop", instance="b", address="127.0.0.1:1", status="up", reachability="reachable"}
+        values: 2x30
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: RollcallTooFewMembers
+      - eval_time: 5m
+        alertname: RollcallTooFewMembers
+        exp_alerts:
+          - exp_labels: { system: shop, severity: warning }
+            exp_annotations:
+              summary: The largest cluster of shop has 2 members, which is fewer than expected.
+              description: "Start the missing nodes. If they run, compare `rollcall members` and `rollcall discover` on their machines."
+              runbook_url: docs/reference/metrics.md#rollcalltoofewmembers
+
+  - name: a system that has lost a member, and one of which no node reports
+    interval: 30s
+    input_series:
+      - series: system:rollcall_members:expected{system="shop"}
+        values: 4x30
+      - series: rollcall_members{system="shop", instance="a", address="a:1", status="up", reachability="reachable"}
+        values: 4 3x29
+      - series: system:rollcall_members:expected{system="mail"}
+        values: 4x30
+    promql_expr_test:
+      - expr: count by (system) (ALERTS{alertname="RollcallTooFewMembers", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - labels: '{system="mail"}'
+            value: 1
+      - expr: count by (system) (ALERTS{alertname="RollcallTooFewMembers", alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - labels: '{system="mail"}'
+            value: 1
+          - labels: '{system="shop"}'
+            value: 1
+
+  - name: a rolling restart, a larger cluster than expected, and a system without an expected size
+    interval: 30s
+    input_series:
+      - series: system:rollcall_members:expected{system="shop"}
+        values: 4x30
+      - series: rollcall_members{system="shop", instance="a", address="a:1", status="up", reachability="reachable"}
+        values: 4 3 3 4 3 3 3 4 3 3 4 3 3 4x17
+      - series: system:rollcall_members:expected{system="mail"}
+        values: 4x30
+      - series: rollcall_members{system="mail", instance="b", address="b:1", status="up", reachability="reachable"}
+        values: 5x30
+      - series: rollcall_members{system="chat", instance="c", address="c:1", status="up", reachability="reachable"}
+        values: 1x30
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[15m])
+        eval_time: 15m
+
   - name: no leader, no singleton, and a registry that is away
     interval: 30s
     input_series:

@@ -51,6 +51,28 @@ groups:
           description: "Start the missing nodes. `rollcall explain` says how many the settings ask for."
           runbook_url: docs/reference/metrics.md#rollcallnoleader
 
+      # This alert is silent until a recording rule states how many members a system should have:
+      #
+      #   - record: system:rollcall_members:expected
+      #     expr: vector(4)
+      #     labels:
+      #       system: orders
+      #
+      # It counts the members of the largest cluster of the last five minutes, or 0 if no node has reported.
+      - alert: RollcallTooFewMembers
+        expr: >-
+          (
+            max by (system) (max_over_time(rollcall_members{status="up", reachability="reachable"}[5m]))
+            or 0 * max by (system) (system:rollcall_members:expected)
+          ) < max by (system) (system:rollcall_members:expected)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The largest cluster of {{ $labels.system }} has {{ $value }} members, which is fewer than expected."
+          description: "Start the missing nodes. If they run, compare `rollcall members` and `rollcall discover` on their machines."
+          runbook_url: docs/reference/metrics.md#rollcalltoofewmembers
+
       - alert: RollcallNodesRefused
         expr: >-
           sum by (system, address, code) (increase(rollcall_handshake_rejections_total{code=~"CERTIFICATE_REFUSED|INCOMPATIBLE_PROTOCOL|NOT_ADMITTED|UNAUTHENTICATED"}[10m]))
