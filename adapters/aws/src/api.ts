@@ -1,4 +1,5 @@
 import { type Clock, type Random, secretTexts, sleep, systemClock, systemRandom, wallTime } from "@rollcall/core";
+import { shownUrl } from "@rollcall/core/adapter";
 import {
   explain,
   failure,
@@ -32,6 +33,12 @@ interface Command<Output> extends WithMiddleware {
   resolveMiddleware(...args: never[]): (...args: never[]) => Promise<{ output: Output }>;
 }
 
+interface Destination {
+  readonly region?: string | undefined;
+  /** Undefined for the usual endpoint of the region. */
+  readonly url?: string | undefined;
+}
+
 /** The requests of one discovery to one API. They share a client, and the backoff after throttling. */
 export class Api<Module> {
   readonly #name: string;
@@ -41,6 +48,8 @@ export class Api<Module> {
   readonly #random: Random;
   #own: OwnClient | undefined;
   #region: string | undefined;
+  /** The region and endpoint of the first request that has succeeded. The SDK tells them only asynchronously. */
+  #destination: Destination | undefined;
   /** How far the clock of AWS is ahead, as an earlier client has learnt it. */
   #clockOffsetMs = 0;
   #backoffMs = 0;
@@ -98,10 +107,19 @@ export class Api<Module> {
         continue;
       }
       this.#backoffMs /= 2;
+      this.#destination ??= await destinationOf(client);
       if (Array.isArray(Object(output)[list])) return output as never;
       const what = `the response to ${action} has no ${list}. Check that url is an endpoint of ${this.#sdk.name}.`;
       throw failure(this.#name, "INVALID_RESPONSE", what);
     }
+  }
+
+  /** Such as `in the region eu-west-1`, for messages. It makes no request. */
+  describeDestination(): string {
+    const { client, url = this.#destination?.url } = this.#options;
+    const region = this.#destination?.region ?? this.#region ?? (client ? undefined : process.env.AWS_REGION);
+    const unknown = client ? "the region of the option client" : "the default region";
+    return `${url ? `at ${shownUrl(url)} ` : ""}in ${region ? `the region ${region}` : unknown}`;
   }
 
   dispose(): void {
@@ -142,5 +160,18 @@ export class Api<Module> {
       requestHandler: { httpAgent: { keepAlive: false }, httpsAgent: { keepAlive: false } },
     });
     return this.#own;
+  }
+}
+
+/** Call it after a request. The client has then resolved its configuration, and need not ask a metadata service. */
+async function destinationOf(client: AwsClient): Promise<Destination> {
+  try {
+    const { config } = Object(client);
+    const [region, endpoint] = [await config.region(), await config.endpoint?.()];
+    const { protocol, hostname, port } = Object(endpoint);
+    return { region, url: hostname && `${protocol}//${hostname}${port ? `:${port}` : ""}` };
+  } catch {
+    // The option client also takes an object that has only `send`.
+    return {};
   }
 }

@@ -70,6 +70,12 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
       }
       return { instances, requests: services.length, unknown };
     },
+    describeQuery() {
+      const { defaultPort = NODE_PORT, namespace, port } = options;
+      const instances = `the instances of ${services.join(", ")} in the namespace ${namespace}`;
+      const ports = port === undefined ? `the default port ${defaultPort}` : `the port ${port}`;
+      return `AWS Cloud Map ${api.describeDestination()} for ${instances}, with ${ports}`;
+    },
     ownAddress: (port, { signal }) =>
       taskAddress(name, signal, async (_container, isHostMode) => (isHostMode ? {} : addressInFile(name, port))),
     dispose: () => api.dispose(),

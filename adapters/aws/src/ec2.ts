@@ -29,6 +29,10 @@ export function ec2Discovery(given: Ec2DiscoveryOptions): DefinedDiscovery {
       );
       return { instances, requests };
     },
+    describeQuery() {
+      const conditions = Object.entries(filters).map(([key, values]) => `${key} is ${[values].flat().join(" or ")}`);
+      return `Amazon EC2 ${api.describeDestination()} for the instances whose ${conditions.join(" and whose ")}, with the port ${port}`;
+    },
     dispose: () => api.dispose(),
   });
 }

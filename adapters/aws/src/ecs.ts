@@ -72,6 +72,18 @@ class EcsTasks implements Source {
     return { instances, requests: requests + batchesOf(arns).length, unknown };
   }
 
+  describeQuery(): string {
+    const { cluster = this.#own?.Cluster, defaultPort = NODE_PORT, port = defaultPort, service } = this.#options;
+    const { family = service ? undefined : this.#own?.Family } = this.#options;
+    const owners = [
+      ...listOf(service).map((name) => `the service ${name}`),
+      ...listOf(family).map((name) => `the family ${name}`),
+    ];
+    const tasks = `the tasks of ${owners.join(" and ") || "its own family"}`;
+    const place = cluster === undefined ? "its own cluster" : `the cluster ${cluster}`;
+    return `Amazon ECS ${this.#ecs.describeDestination()} for ${tasks} in ${place}, with the port ${port}`;
+  }
+
   ownAddress(port: number, call: Call): Promise<AddressHints> {
     return taskAddress(this.#name, call.signal, async (container, isHostMode) => {
       const { Cluster, TaskARN } = await this.#ownTask("cluster", call);

@@ -28,6 +28,7 @@ export interface Found {
 /** One way to list nodes on AWS. */
 export interface Source {
   find(call: Call): Promise<Found>;
+  describeQuery(): string;
   ownAddress?(port: number, call: Call): Promise<AddressHints>;
   dispose(): void;
 }
@@ -55,6 +56,7 @@ export function polling(name: string, options: Complete<AwsOptions>, source: Sou
       return { instances, ttlMs: intervalMs * (1 - 0.2 * random()) };
     },
     addressHints: ({ port, signal }) => source.ownAddress?.(port, callWith(signal)) ?? {},
+    describeQuery: () => source.describeQuery(),
     dispose: async () => source.dispose(),
   });
 }

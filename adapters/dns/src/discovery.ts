@@ -14,7 +14,7 @@ import {
 } from "@rollcall/core";
 import { type Transport, tcpExchange, udpExchange } from "./net/exchange.js";
 import { type ResolverConfig, readResolvConf } from "./net/resolv-conf.js";
-import { type CheckedOptions, checkOptions, type DnsDiscoveryOptions } from "./options.js";
+import { type CheckedOptions, checkOptions, DNS_DEFAULTS, type DnsDiscoveryOptions } from "./options.js";
 import { AddressBook } from "./resolve/address-book.js";
 import { type Deadline, withDeadline } from "./resolve/ask.js";
 import { listAddresses, listServices, type Problem } from "./resolve/listing.js";
@@ -79,12 +79,7 @@ export function createDiscovery(options: DnsDiscoveryOptions, transport: Transpo
     // The targets of SRV records can have a deadline of their own.
     timeoutMs: (port === undefined ? 2 : 1) * timeoutMs + CORE_GRACE_MS,
     random,
-    describeQuery() {
-      const servers = checked.servers?.map(formatEndpoint).join(", ") ?? "the DNS servers of this machine";
-      return port === undefined
-        ? `${servers} for the SRV records of ${checked.name}, because the option port is not set`
-        : `${servers} for the addresses of ${checked.name}, and adds the port ${port}`;
-    },
+    describeQuery: () => describeQuery(checked),
     async lookup({ signal, report }) {
       const config = await resolverConfigOf(checked, name);
       try {
@@ -100,6 +95,20 @@ export function createDiscovery(options: DnsDiscoveryOptions, transport: Transpo
       }
     },
   });
+}
+
+function describeQuery({ families, name, ndots, port, resolvConf, searchDomains, servers }: CheckedOptions): string {
+  const configured = resolvConf === DNS_DEFAULTS.resolvConf ? "of this machine" : `in ${resolvConf}`;
+  const asked = servers?.map(formatEndpoint).join(", ") ?? `the DNS servers ${configured}`;
+  const details = [
+    ...(searchDomains === undefined ? [] : [`search domains: ${searchDomains.join(", ") || "none"}`]),
+    ...(ndots === undefined ? [] : [`ndots: ${ndots}`]),
+    ...(families.length > 1 ? [] : [`type: ${families[0]}`]),
+  ];
+  const resolver = details.length === 0 ? asked : `${asked} (${details.join("; ")})`;
+  return port === undefined
+    ? `${resolver} for the SRV records of ${name}, because the option port is not set`
+    : `${resolver} for the addresses of ${name}, and adds the port ${port}`;
 }
 
 async function resolverConfigOf(options: CheckedOptions, name: string): Promise<ResolverConfig> {

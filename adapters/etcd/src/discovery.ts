@@ -26,7 +26,13 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
     addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `etcd at ${hosts().join(", ")} for the service ${service}`,
+    describeQuery() {
+      const { folder, srv, srvName } = checked;
+      const records = `the SRV records of ${srv}${srvName === undefined ? "" : ` (srvName: ${srvName})`}`;
+      const servers =
+        srv === undefined ? hosts().join(", ") || "the servers of the option client" : `the servers in ${records}`;
+      return `etcd at ${servers} for the keys below ${folder}`;
+    },
     lookup: ({ signal }) => lookUp(name, checked, signal),
     staleLookup: ({ signal }) => lookUp(name, checked, signal, true),
     subscribe: (request) => browse(name, checked, request),

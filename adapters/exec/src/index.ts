@@ -37,9 +37,11 @@ const SECRET = /(?:(?:key|pass|secret|token)[\w-]{0,200}(?:[=\n]|: *)|bearer )["
  */
 export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
   const options = readExecOptions(given);
-  const { clock, command, defaultPort, pollMs, random, timeoutMs } = options;
+  const { clock, command, cwd, defaultPort, pollMs, random, timeoutMs } = options;
   // Without the arguments, which can be secret.
-  const name = `exec(${basename(command[0]?.split(/\s-|\s\w+=/)[0] ?? "")})`;
+  const [program = ""] = command;
+  const shortName = basename(program.split(/\s-|\s\w+=/)[0] ?? "");
+  const name = `exec(${shortName})`;
   return defineDiscovery({
     name,
     pollMs,
@@ -47,6 +49,13 @@ export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
     ...(defaultPort && { defaultPort }),
     ...(clock && { clock }),
     ...(random && { random }),
+    describeQuery() {
+      // A program with a space in it can be a whole command line.
+      const shown = /\s/.test(program) ? shortName : program;
+      const hidden = command.length > 1 ? " (its arguments are not shown)" : "";
+      const folder = cwd === undefined ? "" : ` in the directory ${cwd}`;
+      return `the program ${shown}${hidden}${folder} for a list of nodes${defaultPort ? `, with the default port ${defaultPort}` : ""}`;
+    },
     lookup: ({ signal, report }) => list(name, options, signal, spellingCheck(name, report)),
   });
 }

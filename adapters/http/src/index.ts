@@ -33,6 +33,12 @@ export function httpDiscovery(given: HttpDiscoveryOptions): DefinedDiscovery {
     ...(defaultPort && { defaultPort }),
     ...(clock && { clock }),
     ...(random && { random }),
+    describeQuery() {
+      const resource = `${shownUrl(url.origin + url.pathname)}${url.search && " (its query is not shown)"}`;
+      const socket = socketPath === undefined ? "" : ` through the socket ${socketPath}`;
+      const route = proxy ? ` through the proxy ${proxy.url.host}` : socket;
+      return `${resource}${route} for a list of nodes${defaultPort ? `, with the default port ${defaultPort}` : ""}`;
+    },
     lookup: ({ signal, report }) => reader.read(signal, spellingCheck(name, report)),
     addressHints: () => (socketPath === undefined ? { registryHosts: [(proxy?.url ?? url).host] } : {}),
   });

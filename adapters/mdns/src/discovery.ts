@@ -28,7 +28,10 @@ export function createDiscovery(
     name,
     clock,
     ...(random === undefined ? {} : { random }),
-    describeQuery: () => `the local network by multicast DNS for the service ${service}`,
+    describeQuery() {
+      const interfaces = checked.interfaces?.join(", ") ?? "all interfaces";
+      return `the local network by multicast DNS (UDP port ${checked.port} on ${interfaces}) for the service ${service}`;
+    },
     addressHints: () => ({
       linkAddresses: selectLinks(networkInterfaces(), checked.interfaces).flatMap(({ addresses }) => addresses),
     }),

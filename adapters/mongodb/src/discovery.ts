@@ -115,7 +115,6 @@ export function discoveryOn(
     };
   }
 
-  const hosts = () => connection.hosts;
   const discovery = defineDiscovery({
     name,
     ...(clock && { clock }),
@@ -123,8 +122,12 @@ export function discoveryOn(
     // A change stream would make the server filter all writes of the store once for each node.
     pollMs,
     timeoutMs: instances.outerTimeoutMs,
-    addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `MongoDB at ${hosts().join(", ")} for the service ${service}`,
+    addressHints: () => ({ registryHosts: connection.hosts }),
+    describeQuery() {
+      const { servers, database } = connection.location();
+      const collection = `the collection ${collectionPrefix}_instances of the database ${database}`;
+      return `MongoDB at ${servers} for the service ${service}, in ${collection}`;
+    },
     lookup: ({ signal }) =>
       instances.ask(signal, async (requests) => {
         const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };

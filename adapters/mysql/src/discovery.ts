@@ -122,7 +122,6 @@ export function discoveryOn(
     };
   }
 
-  const hosts = () => [pool.source.host];
   const discovery = defineDiscovery({
     name,
     clock,
@@ -130,8 +129,12 @@ export function discoveryOn(
     pollMs,
     // Let the request time out before core does, because the request's error names the server.
     timeoutMs: 1.25 * timeoutMs,
-    addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `MySQL at ${hosts().join(", ")} for the service ${service}`,
+    addressHints: () => ({ registryHosts: [pool.source.host] }),
+    describeQuery() {
+      const { address, database } = pool.source;
+      const place = `the table ${table}${database ? ` of the database ${database}` : ""}`;
+      return `MySQL at ${address} for the service ${service}, in ${place}`;
+    },
     async lookup({ signal }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
         WHERE service = ? AND ${IS_PRIMARY}

@@ -7,7 +7,10 @@ it("the connections of a burst close after ten seconds, also while single reques
   onTestFinished(() => void vi.useRealTimers());
   const open = vi.fn(async () => ({ stream: { destroyed: false } }) as Connection);
   const end = vi.fn();
-  const pool = new Pool({ address: "db", host: "db", limit: 6, isBorrowed: false, open, end, close() {} }, 3_000);
+  const pool = new Pool(
+    { address: "db", host: "db", database: "shop", limit: 6, isBorrowed: false, open, end, close() {} },
+    3_000,
+  );
   const take = () => pool.take(new AbortController().signal, true);
   for (const connection of await Promise.all(Array.from({ length: 6 }, take))) pool.release(connection);
   for (let second = 0; second < 10; second++) {

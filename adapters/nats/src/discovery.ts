@@ -39,7 +39,10 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
     lookup,
     timeoutMs: allStepsMs(setup) + setup.gatherMs,
     addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `NATS at ${hosts().join(", ")} for the service ${checked.service}`,
+    describeQuery() {
+      const servers = hosts().join(", ") || "the server of the option client";
+      return `NATS at ${servers} for the service ${checked.service}, with the prefix ${checked.prefix}`;
+    },
     subscribe: (request) => browse(setup, request, lastSession),
   });
   // A withdrawal delays the end of the program, so it has less time than a lookup.

@@ -10,6 +10,7 @@ import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
 import { postgresRegistration, WITHDRAWN } from "./registration.js";
 import { isServerFull } from "./server/capacity.js";
+import { describeQuery } from "./server/query-description.js";
 import { statementsOn } from "./statements.js";
 
 /**
@@ -46,7 +47,7 @@ export function discoveryOn(
     // Let the client time out before core does, because the client's error names the server.
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
     addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `PostgreSQL at ${hosts().join(", ")} for the service ${service}`,
+    describeQuery: () => describeQuery(checked),
     async lookup({ signal }) {
       const fields = "'host', host, 'port', port, 'id', id, 'metadata', nullif(jsonb_strip_nulls(metadata), '{}')";
       const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance, (expires_at > now())::text AS alive

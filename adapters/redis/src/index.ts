@@ -15,6 +15,7 @@ import {
   systemRandom,
 } from "@rollcall/core";
 import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
+import { locationOf } from "./client-location.js";
 import { connectionOf, connectionTo } from "./connection.js";
 import { describeAdapter } from "./description.js";
 import { toRedisError } from "./failures.js";
@@ -64,7 +65,12 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     pollMs: hasSentinel ? ttlMs / 3 : ttlMs,
     timeoutMs: allStepsMs,
     addressHints: () => ({ registryHosts: hosts() }),
-    describeQuery: () => `Redis at ${hosts().join(", ")} for the service ${service}`,
+    describeQuery() {
+      const own = { servers: formatEndpoint(url), database: url.database, keyPrefix: "" };
+      const { servers, database, keyPrefix } = client ? locationOf(client) : own;
+      const place = database === undefined ? "" : ` in the database ${database}`;
+      return `Redis at ${servers} for the keys that begin with ${keyPrefix}${key}${place}`;
+    },
     onIdle: () => connection.rest?.(),
     changes() {
       const hints = conflatingChannel<unknown>(

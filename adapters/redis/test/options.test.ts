@@ -79,5 +79,5 @@ function clientLike() {
 
 it("the description of the query has no password of a given client", () => {
   const client = createClient({ url: "redis://me:hush@cache:6379" });
-  expect(redisDiscovery({ service: "orders", client }).describeQuery?.()).toMatch(/^Redis at redis:\/\/…@cache:6379 /);
+  expect(redisDiscovery({ service: "orders", client }).describeQuery?.()).toMatch(/^Redis at redis:\/\/cache:6379 /);
 });

@@ -41,7 +41,7 @@ export function sqliteBackend(options: SqliteBackendOptions): Backend {
       const database = databaseOf(checked, isClient);
       const run = statementsOn(database, system, isClient);
       return {
-        discovery: discoveryOn(run, checked.name, checked.timeoutMs),
+        discovery: discoveryOn(run, checked, system),
         lease: leaseOn(run, checked.name),
         store: storeOn(database, checked),
         defaults: { isLocal: true },
@@ -62,11 +62,12 @@ function statementsOn(database: Database, service: string, isClient: boolean): R
   };
 }
 
-function discoveryOn(run: Run, name: string, timeoutMs: number) {
+function discoveryOn(run: Run, { name, path, timeoutMs }: ReturnType<typeof readSqliteOptions>, system: string) {
   return defineDiscovery({
     name,
     timeoutMs,
     pollMs: POLL_MS,
+    describeQuery: () => `the SQLite file ${path} for the nodes of the system ${system}`,
     async lookup() {
       const sql = `SELECT instance, instance ->> 'withdrawn' AS withdrawn FROM rollcall_instances
         WHERE service = :service AND (ends > ${NOW} OR instance ->> 'withdrawn' > ${NOW} - ${TOMBSTONE_MS})`;

@@ -32,6 +32,10 @@ import { timesToRead, watchFile } from "./watched-file.js";
 
 export { STATIC_DEFAULTS, type StaticEnvOptions, type StaticFileOptions, type StaticListOptions } from "./options.js";
 
+/** How many instances of a list the name of the discovery shows, and how many the description of its query shows. */
+const NAMED = 2;
+const DESCRIBED = 10;
+
 /**
  * Lists the instances in an array, a file or an environment variable. It cannot announce.
  *
@@ -57,7 +61,7 @@ function fromList(written: readonly InstanceLike[], options: StaticListOptions):
   const instances = readable(entries, { ...options, name: "staticDiscovery" }, ({ message, cause }) => {
     throw new DiscoveryError("INVALID_ENDPOINT", message, { cause });
   });
-  const name = `static(${summary(instances)})`;
+  const name = `static(${summary(instances, NAMED)})`;
   const read = (report: SessionRequest["report"]) => {
     written.forEach(spellingCheck(name, report));
     return instances;
@@ -65,6 +69,7 @@ function fromList(written: readonly InstanceLike[], options: StaticListOptions):
   return defineDiscovery({
     checkMs: Infinity,
     name,
+    describeQuery: () => describeQuery(`a fixed list (${summary(instances, DESCRIBED) || "empty"})`, options),
     lookup: async ({ report }) => read(report),
     subscribe: ({ signal, report }) => once(read(report), signal),
   });
@@ -89,6 +94,7 @@ function fromEnv({ env, ...options }: StaticEnvOptions): DefinedDiscovery {
   return defineDiscovery({
     checkMs: Infinity,
     name,
+    describeQuery: () => describeQuery(`the environment variable ${env}`, options),
     lookup: async ({ report }) => read(report),
     subscribe: ({ signal, report }) => once(read(report), signal),
   });
@@ -105,6 +111,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
       name,
       timeoutMs,
       removesOnPurpose: true,
+      describeQuery: () => describeQuery(`the files ${options.file}`, options),
       lookup: async (request) => (await pattern.reader(request)()) ?? [],
       async *subscribe(request) {
         const read = pattern.reader(request);
@@ -121,6 +128,7 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
     name,
     timeoutMs,
     removesOnPurpose: true,
+    describeQuery: () => describeQuery(`the file ${options.file}`, options),
     async lookup({ signal, report }) {
       const text = await readSettled({ ...source, signal });
       return text === undefined ? [] : parseFile(text, options, report);
@@ -137,9 +145,13 @@ async function* once(instances: InstanceLike[], signal: AbortSignal): AsyncGener
   if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
 }
 
-/** The first two instances and the number of others, for the discovery's name. */
-function summary(instances: readonly InstanceLike[]): string {
-  const shown = instances.slice(0, 2).map((entry) => (typeof entry === "string" ? entry : formatEndpoint(entry)));
+function describeQuery(source: string, { defaultPort }: StaticListOptions): string {
+  return `${source} for the nodes${defaultPort === undefined ? "" : `, with the default port ${defaultPort}`}`;
+}
+
+/** The first instances and the number of others. */
+function summary(instances: readonly InstanceLike[], count: number): string {
+  const shown = instances.slice(0, count).map((entry) => (typeof entry === "string" ? entry : formatEndpoint(entry)));
   const others = instances.length - shown.length;
   return [...shown, ...(others > 0 ? [`${others} more`] : [])].join(", ");
 }

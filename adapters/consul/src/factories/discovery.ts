@@ -11,8 +11,9 @@ import { agentRegistration } from "../announce/agent-registration.js";
 import { catalogRegistration } from "../announce/catalog-registration.js";
 import { ConsulCalls } from "../calls.js";
 import { type OpenClient, openClient } from "../client.js";
+import { agentOf, defaultsOf, namespaceOf } from "../client-scope.js";
 import { askListing, type HealthWatch, watchListing } from "../health-watch.js";
-import { type ConsulDiscoveryOptions, checkOptions } from "../options.js";
+import { type CheckedOptions, type ConsulDiscoveryOptions, checkOptions } from "../options.js";
 import { ReadPermission } from "../read-permission.js";
 import type { WithServers } from "../servers.js";
 
@@ -85,15 +86,7 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
         open.close();
       }
     },
-    describeQuery() {
-      const agent = checked.client
-        ? "the Consul agent of the option client"
-        : `the Consul agent at ${urls.map(shownUrl).join(", ")}`;
-      const { datacenter, filter, peer, tag } = checked;
-      const limits = Object.entries({ datacenter, filter, peer, tag }).filter(([, value]) => value !== undefined);
-      const limited = limits.map(([option, value]) => `, with the ${option} ${value}`).join("");
-      return `${agent} for the ${checked.passingOnly ? "healthy " : ""}instances of ${service}${limited}`;
-    },
+    describeQuery: () => describeQuery(checked),
     lookup: (request) => askListing(session(request), request),
     ...((checked.tag ?? checked.filter ?? datacenter ?? peer) !== undefined && {
       lookupUnfiltered: (request) =>
@@ -109,6 +102,19 @@ export function consulDiscovery(options: WithServers<ConsulDiscoveryOptions>): D
       for (const open of registering) open.close();
     },
   });
+}
+
+function describeQuery(options: CheckedOptions): string {
+  const { client, filter, passingOnly, peer, servers, service, tag } = options;
+  const address = client ? agentOf(client) : servers.urls.map(shownUrl).join(", ");
+  const agent = address === undefined ? "the Consul agent of the option client" : `the Consul agent at ${address}`;
+  // The query for a peer is a plain request, to which a client does not apply its defaults.
+  const defaults = peer === undefined ? defaultsOf(client) : {};
+  const { datacenter = defaults.dc, namespace = namespaceOf(client), partition = defaults.partition } = options;
+  const limits = Object.entries({ datacenter, partition, namespace, filter, peer, tag })
+    .filter(([, value]) => value !== undefined)
+    .map(([option, value]) => `, with the ${option} ${value}`);
+  return `${agent} for the ${passingOnly ? "healthy " : ""}instances of ${service}${limits.join("")}`;
 }
 
 /** The parameters of the health query, with the names of the package `consul`. */

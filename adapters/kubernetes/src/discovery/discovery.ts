@@ -8,6 +8,7 @@ import { endpointSlices } from "../resources/endpoint-slices.js";
 import { podsByLabel } from "../resources/pods.js";
 import type { Resource } from "../resources/resource.js";
 import { Collection } from "./collection.js";
+import { type Destination, describeQuery } from "./query-description.js";
 import { relist, watchCollection } from "./session.js";
 
 /** Limit of delays by `Retry-After` in a lookup, in milliseconds. */
@@ -25,7 +26,13 @@ export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize 
   const checked = checkOptions(options);
   const { service, labelSelector = "", namespace, clock = systemClock, random = systemRandom } = checked;
   const name = `kubernetes(${namespace === undefined ? "" : `${namespace}/`}${service ?? labelSelector})`;
-  const load = connectionLoader(name, checked);
+  const loader = connectionLoader(name, checked);
+  let lastLoaded: Destination | undefined;
+  const load = async () => {
+    const connection = await loader();
+    lastLoaded = { url: connection.url, namespace: connection.namespace ?? "default" };
+    return connection;
+  };
   const resource = (
     service === undefined ? podsByLabel(labelSelector, checked) : endpointSlices(service, checked)
   ) as Resource;
@@ -42,16 +49,9 @@ export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize 
     random,
     // Each step has its own timeout, whose error names the cause. This one leaves room for a second login, and for pages.
     timeoutMs: Math.min(2 * EXEC_TIMEOUT_MS + 4 * checked.timeoutMs, LONGEST_MS),
-    dispose: async () => load[Symbol.dispose](),
+    dispose: async () => loader[Symbol.dispose](),
     addressHints: () => ({ registryHosts: [process.env.KUBERNETES_SERVICE_HOST] }),
-    describeQuery() {
-      const { includeNotReady, port, portName } = checked;
-      const owner = service === undefined ? `with the labels ${labelSelector}` : `of the service ${service}`;
-      const declared =
-        portName === undefined ? "their only TCP port, as portName is not set" : `their port ${portName}`;
-      const pods = `the ${includeNotReady ? "" : "ready "}pods ${owner} in ${namespace ?? "its own namespace"}`;
-      return `the API server of Kubernetes for ${pods}, with ${port === undefined ? declared : `the port ${port}`}`;
-    },
+    describeQuery: () => describeQuery(checked, lastLoaded),
     async lookup({ signal, report }) {
       const { api, collection } = open(LOOKUP_DELAY_MS, report);
       using _ = api;

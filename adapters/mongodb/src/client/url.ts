@@ -28,6 +28,17 @@ export function withoutReadPreference(url: MongodbUrl): MongodbUrl {
   return { ...url, rest };
 }
 
+/** The database that the driver uses for a URL. The name stays percent-encoded. */
+export function databaseOf({ rest }: MongodbUrl): string {
+  return /^\/([^?]+)/.exec(rest)?.[1] ?? /[?&]dbName=([^&]+)/i.exec(rest)?.[1] ?? "test";
+}
+
+/** The hosts with their ports, or the domain whose SRV records name them, for messages. */
+export function describeServers(hosts: readonly string[], isSrv: boolean): string {
+  if (isSrv) return `the servers in the SRV records of ${hosts[0]}`;
+  return hosts.map((host) => (/(:\d{1,5}|\.sock)$/.test(host) ? host : `${host}:27017`)).join(", ");
+}
+
 /** @param password percent-encoded */
 export function formatUrl({ scheme, user, hosts, rest }: MongodbUrl, password: string | undefined): string {
   const login = user === undefined ? "" : `${user}${password === undefined ? "" : `:${password}`}@`;

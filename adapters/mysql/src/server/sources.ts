@@ -26,6 +26,8 @@ export interface Source {
   /** For messages. */
   readonly address: string;
   readonly host: string | undefined;
+  /** Undefined if the pool of the application names none. */
+  readonly database: string | undefined;
   /** The most connections that the user allows. */
   readonly limit: number;
   /** Whether the application uses its connections, too. */
@@ -57,7 +59,7 @@ export function borrowedSource(given: MysqlPool): Source {
   // A pool with promises wraps one with callbacks.
   const pool = Object(given).pool ?? given;
   const { connectionConfig, connectionLimit } = pool.config;
-  const { host, port, socketPath } = connectionConfig;
+  const { database, host, port, socketPath } = connectionConfig;
   const backoff = new PasswordBackoff(isWrongPassword);
   // Callbacks of the application run in the context that has opened or released a connection, so tracing stays on there.
   const take = () =>
@@ -68,6 +70,7 @@ export function borrowedSource(given: MysqlPool): Source {
   return {
     address: socketPath ?? formatEndpoint({ host, port }),
     host: socketPath ? undefined : host,
+    database,
     limit: connectionLimit || Number.POSITIVE_INFINITY,
     isBorrowed: true,
     // Back off a wrong password only while the pool is empty. Otherwise `take` may reuse a connection without a login.
@@ -190,6 +193,7 @@ export function ownSource(
   return {
     address: path ?? formatEndpoint({ host, port }),
     host: path ? undefined : host,
+    database: String(login.database),
     limit,
     isBorrowed: false,
     open,

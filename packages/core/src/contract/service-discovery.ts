@@ -100,6 +100,9 @@ export interface ServiceDiscovery extends Partial<AsyncDisposable> {
   /**
    * Says what a lookup asks of which registry, for the warning of a node that finds no cluster. It completes the sentence
    * "It asks …", as in `the Consul agent at 127.0.0.1:8500 for the service orders`. Default: the `name`.
+   *
+   * Name all that separates one listing from another, such as the port, the database and a prefix, because operators compare
+   * the warnings of two nodes. Leave out what can be secret, and make no request.
    */
   describeQuery?(): string;
 
