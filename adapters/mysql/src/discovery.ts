@@ -132,7 +132,9 @@ export function discoveryOn(
     addressHints: () => ({ registryHosts: [pool.source.host] }),
     describeQuery() {
       const { address, database } = pool.source;
-      const place = `the table ${table}${database ? ` of the database ${database}` : ""}`;
+      // If a password in the URL of a pool has an unencoded slash, the client takes its end for the database.
+      const isShown = database && !database.includes("@");
+      const place = `the table ${table}${isShown ? ` of the database ${database}` : ""}`;
       return `MySQL at ${address} for the service ${service}, in ${place}`;
     },
     async lookup({ signal }) {
