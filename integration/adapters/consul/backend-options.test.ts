@@ -1,6 +1,7 @@
 import { type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { consulBackend } from "@rollcall/consul";
 import { assert, describe, expect, it } from "vitest";
+import { freePort } from "../../harness/ports.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
 import { consul } from "./program.ts";
 
@@ -23,6 +24,15 @@ describe.skipIf(!consul)("a Consul backend", { timeout: 120_000 }, () => {
     await using _elsewhere = await start({ url: server.url, datacenter: "dc2" }, other);
     await expect.poll(() => other.join()).toContain("the option datacenter is dc2, but the member list stays in dc1");
     expect(same.join()).not.toContain("the member list stays");
+  });
+
+  it("asks the agent of its leases, because the member list lies there", async () => {
+    assert(consul);
+    await using server = await ConsulServer.start(consul);
+    const warnings: string[] = [];
+    const url = `http://127.0.0.1:${await freePort()}`;
+    await using _system = await start({ url, datacenter: "dc2", lease: { url: server.url } }, warnings);
+    await expect.poll(() => warnings.join()).toContain("the member list stays in dc1");
   });
 
   it("joins a node with another tag, and both nodes name the two tags", async () => {

@@ -194,4 +194,13 @@ describe("a member", () => {
     expect(world.warnings.at(-1)).toMatch(/proxy.*settings\.node\.bindHost/);
     expect(world.warnings.join()).not.toContain("firewall");
   });
+
+  it("blames neither a proxy nor a firewall for a process that is paused", async () => {
+    await using world = worldWith(listing([...hosts(2), "10.9.9.9"].map((host) => `${host}:7337`)));
+    await world.network.transport("10.9.9.9").listen(ABSENT, () => {});
+    await startAt(world, hosts(2));
+    await world.clock.advance(120_000);
+    expect(world.warnings.at(-1)).toContain("paused");
+    expect(world.warnings.join()).not.toMatch(/proxy|open the TCP port/);
+  });
 });

@@ -31,11 +31,13 @@ export function kubernetesBackend({ lease: own, service: given, ...options }: Ku
   });
 }
 
-/** The same string for the same labels, in whichever order an object has them. */
+/** The same string for the same requirements, in whichever order and form they are written. */
 function describeSelector(selector: KubernetesBackendOptions["labelSelector"]): string | undefined {
-  if (typeof selector !== "object") return selector;
-  return Object.entries(selector)
-    .map(([label, value]) => `${label}=${value}`)
-    .sort()
-    .join(",");
+  if (selector === undefined) return undefined;
+  // A comma in parentheses belongs to a set, as in `tier in (web,api)`.
+  const requirements =
+    typeof selector === "string"
+      ? selector.split(/,(?![^()]{0,1000}\))/).map((each) => each.trim())
+      : Object.entries(selector).map(([label, value]) => `${label}=${value}`);
+  return requirements.sort().join(",");
 }

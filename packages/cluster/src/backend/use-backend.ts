@@ -143,7 +143,7 @@ export async function useBackend(
   const { withoutRegistry = "auto" } = settings;
   const announces = settings.announce && settings.discovery !== undefined && canAnnounce(Object(settings.discovery));
   const life = new AbortController();
-  if (isOwnDiscovery) void checkSetup(open, (message) => startLog.warn(message), life.signal);
+  if (isOwnDiscovery && isOwnLease) void checkSetup(open, (message) => startLog.warn(message), life.signal);
   return {
     name: backend.name,
     settings: filled,

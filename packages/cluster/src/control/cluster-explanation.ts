@@ -64,6 +64,8 @@ export interface ClusterExplanation {
   } & OwnerGuardExplanation;
   /** Settings that have to be the same on all nodes, and in which members differ from this node. Absent if none do. */
   readonly differentSettings?: readonly SettingDifference[];
+  /** Options of the backend that select instances, such as `backend.tag`, and in which members differ. They may. Absent if none do. */
+  readonly differentSelections?: readonly SettingDifference[];
   /** `settings.backend`, and the settings that came from it. Absent without one. */
   readonly backend?: {
     readonly name: string;

@@ -21,7 +21,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     ...(attributes && { attributes }),
     ...(process && { process }),
   }));
-  const differentSettings = shell.sharedSettings.explain();
+  const { settings: differentSettings, selections: differentSelections } = shell.sharedSettings.explain();
   const fatalLoss = isStopped ? undefined : node.fatalLoss.explain();
   const losses = node.losses.explain();
   const join = scheduler.explain();
@@ -55,6 +55,7 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     ...(losses.length > 0 && { losses }),
     downing: { strategy: node.settings.downing.name, ...shell.guard.explain(), ...(fatalLoss && { fatalLoss }) },
     ...(differentSettings.length > 0 && { differentSettings }),
+    ...(differentSelections.length > 0 && { differentSelections }),
     ...(node.backend && { backend: explainBackend(node.backend) }),
     leases: node.leases?.explain(core.arbiter?.explain().problem),
     announcement: {

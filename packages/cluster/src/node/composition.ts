@@ -73,9 +73,9 @@ export async function compose(settings: ClusterSettings, backend?: UsedBackend):
   const isOfProgram = discovery !== undefined && backend?.settings.includes("discovery") !== true;
   if (isOfProgram && !container.usesDefault(JOIN_TOKENS.discovery) && !contains(resolved.discovery, discovery)) {
     const advice =
-      "remove one of them. To use both, resolve JOIN_TOKENS.discovery in settings.register, and merge it with the other";
-    const details = { used: resolved.discovery?.name, unused: discovery.name, advice };
-    logger().warn(details, "the container has a discovery, so this node does not look for nodes in settings.discovery");
+      "remove one of them. To wrap settings.discovery, or to merge it with the other, resolve JOIN_TOKENS.discovery in settings.register";
+    const details = { used: resolved.discovery?.name, replaced: discovery.name, advice };
+    logger().warn(details, "the container has a discovery, which this node uses in place of settings.discovery");
   }
 
   return {

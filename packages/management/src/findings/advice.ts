@@ -4,7 +4,7 @@ type RejectionCode = ClusterExplanation["refusals"][number]["code"];
 type JoinSituation = ClusterExplanation["join"]["situation"]["code"];
 
 export const BRIDGE_ADVICE =
-  'A bridged container needs the address of its machine, bindHost = "0.0.0.0", and a published port.';
+  'A bridged container needs the address of its machine, bindHost = "0.0.0.0" ("::" with IPv6), and a published port.';
 
 /** Why a node was refused, and what to do. Undefined if the refusal is part of normal operation. */
 export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: string, todo: string] | undefined>> = {
@@ -70,7 +70,7 @@ export const JOIN_ADVICE: Readonly<Record<JoinSituation, readonly [why: string, 
   TRYING: ["it is still trying the listed ones", "Wait a moment."],
   REJECTED: [
     "the listed ones refuse it",
-    "Correct what the reason says: most often the secret, the certificates or the version.",
+    "Check whether their processes are paused. Otherwise correct what the reason says: most often the secret, the certificates or the version.",
   ],
   UNREACHABLE: [
     "none of the listed ones responds",

@@ -3,6 +3,7 @@ import type { MemberReport, NodeReport } from "../reports.js";
 import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
+import { recentlyLost } from "./losses.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
 import { enumerate } from "./text.js";
@@ -149,12 +150,13 @@ function refused(clusterReport: ClusterReport): Finding[] {
   });
 }
 
-/** A notice, because a spare address in a static list is ordinary. A refused node has a finding of its own. */
+/** A notice, because a spare address in a static list is ordinary. A refused node and a lost member have findings of their own. */
 function unreached(clusterReport: ClusterReport): Finding[] {
   const { cluster, reports } = clusterReport;
   const known = [
     ...cluster.members.map(({ node }) => addressOf(node)),
     ...findRefused(clusterReport).map(({ address }) => address),
+    ...recentlyLost(clusterReport),
   ];
   const all = reports.flatMap(({ explanation }) => explanation?.unreached ?? []);
   const addresses = [...new Set(all.flatMap(({ addresses }) => addresses)).difference(new Set(known))].sort();

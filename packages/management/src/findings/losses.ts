@@ -29,19 +29,32 @@ type Loss = Departure & { readonly cause: Exclude<Cause, "left"> };
  * A report has only the latest 20 changes of the membership, so a loss can disappear before its time is over.
  */
 export function lossFindings(clusterReport: ClusterReport): Finding[] {
-  const now = Math.max(...clusterReport.reports.map(({ at = 0 }) => at));
-  const living = clusterReport.cluster.members.filter(({ status }) => status !== "down");
-  // A process that runs at the address again and is refused has a finding of its own.
-  const taken = new Set([...living, ...findRefused(clusterReport)].map(({ address }) => address));
-  const losses = findVacancies(clusterReport)
-    .filter(isLoss)
-    .filter(({ address, at }) => !taken.has(address) && at > now - REMEMBERED_MS);
+  const now = timeOf(clusterReport);
+  const losses = lossesSince(now - REMEMBERED_MS, clusterReport);
   const vacant = groupByEvent(losses.reverse()).map((event) => {
     const [{ at }] = event;
     const severity = at < now - RECENT_MS ? "notice" : "warning";
     return withProcesses({ severity, ...describe(event, clusterReport) }, nodesOf(event), clusterReport);
   });
   return [...vacant, ...recentLosses(clusterReport, nodesOf(losses))];
+}
+
+/** The addresses of the lost members that are still a warning. */
+export function recentlyLost(clusterReport: ClusterReport): string[] {
+  return lossesSince(timeOf(clusterReport) - RECENT_MS, clusterReport).map(({ address }) => address);
+}
+
+function timeOf({ reports }: ClusterReport): number {
+  return Math.max(...reports.map(({ at = 0 }) => at));
+}
+
+function lossesSince(since: number, clusterReport: ClusterReport): Loss[] {
+  const living = clusterReport.cluster.members.filter(({ status }) => status !== "down");
+  // A process that runs at the address again and is refused has a finding of its own.
+  const taken = new Set([...living, ...findRefused(clusterReport)].map(({ address }) => address));
+  return findVacancies(clusterReport)
+    .filter(isLoss)
+    .filter(({ address, at }) => !taken.has(address) && at > since);
 }
 
 function nodesOf(losses: readonly Loss[]): string[] {

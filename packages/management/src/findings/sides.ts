@@ -2,9 +2,12 @@ import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { enumerate } from "./text.js";
 
+const OTHER_BACKEND =
+  " But stop all nodes for a move to another backend or registry, because a rolling one can run a singleton twice.";
+
 /** Nodes that have suspended what they own, and settings that make the sides of a partition decide differently. */
 export function sideFindings(clusterReport: ClusterReport): Finding[] {
-  return [...suspended(clusterReport), ...differentSettings(clusterReport)];
+  return [...suspended(clusterReport), ...differentSettings(clusterReport), ...differentSelections(clusterReport)];
 }
 
 /** A cluster that is too small for its downing strategy. All members report the same, so one report is enough. */
@@ -29,12 +32,34 @@ function suspended({ reports }: ClusterReport): Finding[] {
   return [{ code: "SUSPENDED_BY_PARTITION", severity: "critical", what, todo }];
 }
 
-/** See `SettingDifference.setting`. Not imported, because this code also runs in the browser. */
-const SELECTION_PREFIX = "backend.";
+function differentSettings(clusterReport: ClusterReport): Finding[] {
+  return differences(clusterReport, "differentSettings").map(({ setting, more }) => ({
+    code: "SETTINGS_DIFFER",
+    severity: "warning",
+    what: `Members differ in settings.${excerpt(setting)}, which has to be the same on all of them.`,
+    todo: `Finish the rolling change, or restart the nodes that have the wrong value.${setting === "lease" ? OTHER_BACKEND : ""}`,
+    more,
+  }));
+}
 
-function differentSettings({ reports }: ClusterReport): Finding[] {
+/** Only a notice, because tags for zones or canaries are legitimate. */
+function differentSelections(clusterReport: ClusterReport): Finding[] {
+  return differences(clusterReport, "differentSelections").map(({ setting, more }) => ({
+    code: "SETTINGS_DIFFER",
+    severity: "notice",
+    what: `Members differ in settings.${excerpt(setting)}, and still form one cluster.`,
+    todo: "Nothing, if they belong together. Only the name of the system or the option service separates clusters.",
+    more,
+  }));
+}
+
+/** Each setting that differs, with a sentence that says which nodes have which value. */
+function differences(
+  { reports }: ClusterReport,
+  field: "differentSettings" | "differentSelections",
+): { setting: string; more: string }[] {
   const values = reports.flatMap(({ explanation, node }) =>
-    (explanation?.differentSettings ?? []).flatMap(({ here, nodes, setting, there }) => [
+    (explanation?.[field] ?? []).flatMap(({ here, nodes, setting, there }) => [
       { setting, value: here, address: addressOf(node) },
       ...nodes.map((other) => ({ setting, value: there, address: addressOf(other) })),
     ]),
@@ -43,20 +68,6 @@ function differentSettings({ reports }: ClusterReport): Finding[] {
     const uses = [...Map.groupBy(ofSetting, ({ value }) => value)].map(([value, nodes]) => {
       return `${excerpt(value, MAX_MESSAGE)} on ${enumerate([...new Set(nodes.map(({ address }) => address))].sort())}`;
     });
-    const more = `${uses.sort().join("; ")}.`;
-    // Tags for zones or canaries are legitimate.
-    if (setting.startsWith(SELECTION_PREFIX)) {
-      const what = `Members differ in the option ${excerpt(setting.slice(SELECTION_PREFIX.length))} of their backend, and still form one cluster.`;
-      const todo =
-        "Nothing, if they belong together. Only the name of the system or the option service separates clusters.";
-      return { code: "SETTINGS_DIFFER", severity: "notice", what, todo, more };
-    }
-    return {
-      code: "SETTINGS_DIFFER",
-      severity: "warning",
-      what: `Members differ in settings.${excerpt(setting)}, which has to be the same on all of them.`,
-      todo: "Finish the rolling change, or restart the nodes that have the wrong value.",
-      more,
-    };
+    return { setting, more: `${uses.sort().join("; ")}.` };
   });
 }

@@ -9,7 +9,7 @@ export type SharedValues = Readonly<Record<string, string>>;
 
 /** A setting in which members differ from this node. */
 export interface SettingDifference {
-  /** Its name below `settings`, such as `downing`. Members may differ in the options that begin with `backend.`. */
+  /** Its name below `settings`, such as `downing`. */
   readonly setting: string;
   readonly here: string;
   readonly there: string;
@@ -101,8 +101,14 @@ export class SharedSettings {
     }
   }
 
-  explain(): SettingDifference[] {
-    return [...this.#differences.values()].map((each) => ({ ...each, nodes: [...each.nodes.values()].map(String) }));
+  /** Two lists, because members may differ in a selection, and older tools take each of the `settings` for a mistake. */
+  explain(): { settings: SettingDifference[]; selections: SettingDifference[] } {
+    const all = [...this.#differences.values()].map((each) => ({
+      ...each,
+      nodes: [...each.nodes.values()].map(String),
+    }));
+    const isSelection = ({ setting }: SettingDifference) => setting.startsWith(SELECTION_PREFIX);
+    return { settings: all.filter((each) => !isSelection(each)), selections: all.filter(isSelection) };
   }
 }
 

@@ -20,7 +20,7 @@ export function hostAdvice(host: string): string {
     : "give each node its own settings.node.host that all nodes can reach";
   return (
     `${advice}. For bridged containers on several machines, set host to the address of the container's machine, ` +
-    'set bindHost = "0.0.0.0", and publish the port. If the published port differs, set port to it, and bindPort to the inner port'
+    `set bindHost = "${host.includes(":") ? "::" : "0.0.0.0"}", and publish the port. If the published port differs, set port to it, and bindPort to the inner port`
   );
 }
 
