@@ -30,7 +30,7 @@ interface Platform {
 
 const freeAddresses = () => Array.fromAsync({ length: 4 }, async () => ({ host: "127.0.0.1", port: await freePort() }));
 
-/** Replaces each of four nodes, ends one for good, and then replaces another one. */
+/** Replaces each of four nodes, and then ends one for good. */
 async function deploy({ expect, onTestFinished }: TestContext, addresses: ServiceInstance[], platform: Platform) {
   const warnings: string[] = [];
   const warn = (details: object, message: string) => {
@@ -58,15 +58,14 @@ async function deploy({ expect, onTestFinished }: TestContext, addresses: Servic
   for (const { system } of first) await system.cluster.waitFor({ atLeast: 4 });
   const nodes = await Array.fromAsync(first, replace);
   for (const { system } of nodes) await system.cluster.waitFor({ atLeast: 4 });
-  const [gone, later] = nodes;
-  await gone?.stop();
   // Only time can show that no warning comes.
   await sleep(WARNS_WITHIN_MS);
   expect(warnings).toEqual([]);
-  if (later !== undefined) await replace(later);
+  const [gone] = nodes;
+  await gone?.stop();
   await sleep(WARNS_WITHIN_MS);
   const dead = expect.stringContaining(`join 127.0.0.1:${gone?.address.port} has failed`);
-  expect(warnings).toEqual(platform.keepsAddresses ? [dead] : []);
+  expect(warnings).toEqual(platform.keepsAddresses ? [dead, dead, dead] : []);
 }
 
 async function deployWith(context: TestContext, registry: Registry, isListedByPlatform: boolean) {
@@ -82,8 +81,7 @@ async function deployWith(context: TestContext, registry: Registry, isListedByPl
   await deploy(context, await freeAddresses(), isListedByPlatform ? byPlatform : { discovery, keepsAddresses: false });
 }
 
-const WARNS =
-  "a deploy and a scale-in cause no warning, except once on a later node whose listing has the dead address";
+const WARNS = "a deploy causes no warning, and each member warns once of an ended node that stays listed";
 const IS_QUIET = "a deploy and a scale-in cause no warning about listed addresses";
 
 it.concurrent(`with a static list, ${WARNS}`, { timeout: TIMEOUT_MS }, async (context) => {
