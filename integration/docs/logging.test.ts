@@ -6,7 +6,7 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
 const page = readFileSync(join(REPOSITORY, "docs/reference/log-messages.md"), "utf8");
 const lines = [...page.matchAll(/^\| (?:warn|error) \| `([^`]+)` \|/gm)].map(([, line = ""]) => line);
-const files = globSync("packages/*/src/**/*.ts", { cwd: REPOSITORY })
+const files = globSync("{adapters,packages}/*/src/**/*.ts", { cwd: REPOSITORY })
   .map((file) => readFileSync(join(REPOSITORY, file), "utf8"))
   .filter((text) => lines.some((line) => text.includes(line)));
 const WITHOUT_COMMENTS = { loader: "ts", minifyWhitespace: true, legalComments: "none", charset: "utf8" } as const;

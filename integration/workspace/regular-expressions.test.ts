@@ -76,16 +76,33 @@ function* attacksOn(pattern: RegExp): Generator<Attack> {
   }
 }
 
-/** Whether one long string takes much longer than its parts. @param now a clock in milliseconds */
-function isSlower(pattern: RegExp, { end, repeated, start }: Attack, repeats: number, now: () => number): boolean {
+/** How long some work takes, in milliseconds. */
+type Stopwatch = (work: () => void) => number;
+
+/** Whether one long string takes much longer than its parts. */
+function isSlower(pattern: RegExp, { end, repeated, start }: Attack, repeats: number, time: Stopwatch): boolean {
   const measure = (parts: number) => {
     const text = start + repeated.repeat(repeats / parts) + end;
-    const before = now();
-    for (let part = 0; part < parts; part++) text.replace(pattern, "");
-    return now() - before;
+    return time(() => {
+      for (let part = 0; part < parts; part++) text.replace(pattern, "");
+    });
   };
   const partsMs = measure(PARTS);
   return partsMs > 0 && measure(1) > (PARTS / 3) * partsMs;
+}
+
+function wallTime(work: () => void): number {
+  const before = performance.now();
+  work();
+  return performance.now() - before;
+}
+
+/** Linux updates the time of a thread only with each tick, so short work is repeated for several ticks. */
+function processorTime(work: () => void): number {
+  const before = processorMs();
+  let rounds = 0;
+  for (; processorMs() - before < 30; rounds++) work();
+  return (processorMs() - before) / rounds;
 }
 
 function processorMs(): number {
@@ -98,8 +115,8 @@ function superlinearAttack(pattern: RegExp): Attack | undefined {
   // The wall clock is cheap and finds suspects. Other processes disturb it, so the processor time decides.
   return [...attacksOn(pattern)].find(
     (attack) =>
-      [512, 2_048].every((repeats) => isSlower(pattern, attack, repeats, () => performance.now())) &&
-      [4_096, 8_192, 8_192].every((repeats) => isSlower(pattern, attack, repeats, processorMs)),
+      [512, 2_048].every((repeats) => isSlower(pattern, attack, repeats, wallTime)) &&
+      [4_096, 8_192, 8_192].every((repeats) => isSlower(pattern, attack, repeats, processorTime)),
   );
 }
 
