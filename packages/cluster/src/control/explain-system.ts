@@ -21,7 +21,8 @@ function reportsOf(node: RunningNode): ClusterExplanation {
     ...(attributes && { attributes }),
     ...(process && { process }),
   }));
-  const { settings: differentSettings, selections: differentSelections } = shell.sharedSettings.explain();
+  const differentSettings = shell.sharedSettings.explain();
+  const differentSelections = shell.sharedSettings.explain("selections");
   const fatalLoss = isStopped ? undefined : node.fatalLoss.explain();
   const losses = node.losses.explain();
   const join = scheduler.explain();

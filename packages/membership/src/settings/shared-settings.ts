@@ -101,14 +101,11 @@ export class SharedSettings {
     }
   }
 
-  /** Two lists, because members may differ in a selection, and older tools take each of the `settings` for a mistake. */
-  explain(): { settings: SettingDifference[]; selections: SettingDifference[] } {
-    const all = [...this.#differences.values()].map((each) => ({
-      ...each,
-      nodes: [...each.nodes.values()].map(String),
-    }));
-    const isSelection = ({ setting }: SettingDifference) => setting.startsWith(SELECTION_PREFIX);
-    return { settings: all.filter((each) => !isSelection(each)), selections: all.filter(isSelection) };
+  /** The kinds are apart, because members may differ in a selection, and older tools take each setting for a mistake. */
+  explain(kind: "settings" | "selections" = "settings"): SettingDifference[] {
+    return [...this.#differences.values()]
+      .filter(({ setting }) => setting.startsWith(SELECTION_PREFIX) === (kind === "selections"))
+      .map((each) => ({ ...each, nodes: [...each.nodes.values()].map(String) }));
   }
 }
 
