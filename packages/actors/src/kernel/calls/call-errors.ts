@@ -16,6 +16,7 @@ import {
 } from "../errors/actor-error.js";
 import { callTitle, titleAt } from "../errors/actor-title.js";
 import { badInput, isBadInput } from "../errors/bad-input.js";
+import { registrableName, registrationOf } from "../errors/error-registration.js";
 import type { Unreadable } from "../values/value-codec.js";
 import { plainFields } from "./error-fields.js";
 
@@ -118,11 +119,9 @@ function withFields(described: unknown[], more: () => unknown[]): unknown[] {
 
 /** Undefined for the classes of JavaScript and Rollcall. */
 function remedyFor(thrown: unknown): string | undefined {
-  if (!(thrown instanceof Error) || isActorError(thrown)) return undefined;
-  // The error itself may have a field called `constructor`.
-  const name: unknown = Object.getPrototypeOf(thrown).constructor.name;
-  if (typeof name !== "string" || name === "" || name.length > MAX_NAME || name in globalThis) return undefined;
-  return `to catch it as ${name}, add errorType(${name}) to settings.actors.types on all nodes`;
+  if (!(thrown instanceof Error)) return undefined;
+  const name = registrableName(thrown);
+  return name && `to catch it as ${name}, add ${registrationOf(thrown, name)} to settings.actors.types on all nodes`;
 }
 
 /** The error that the caller gets for a refusal of the actor's node. */

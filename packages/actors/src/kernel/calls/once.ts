@@ -38,14 +38,22 @@ export function onceOf(
 
 const digest = (text: string, length: number) => hash("sha256", text, "base64url").slice(0, length);
 
-/** Ignores the order of fields, fields that are undefined, and the node that a reference names. Receipts rest on it. */
-function canonical(stored: Stored | undefined): string {
+/**
+ * Ignores the order of fields, fields that are undefined, the node that a reference names, and the code of an error.
+ * Receipts rest on this form, so it must give the same string in every release.
+ *
+ * @param parent the type of the tagged value that has `stored` as its content
+ */
+function canonical(stored: Stored | undefined, parent?: Stored): string {
   if (typeof stored !== "object" || stored === null) return JSON.stringify(stored);
-  if (Array.isArray(stored)) return `[${stored.map(canonical)}]`;
+  if (Array.isArray(stored)) return `[${stored.map((each) => canonical(each))}]`;
   const fields = stored as Record<string, Stored>;
   if (fields.$ === "Actor") return JSON.stringify(String(fields.value).replace(/^.*\//, ""));
-  const names = Object.keys(fields).filter((name) => Object(fields[name]).$ !== "undefined");
-  return `{${names.sort().map((name) => `${JSON.stringify(name)}:${canonical(fields[name])}`)}}`;
+  // Inside a value of the type Object, `$` is a field of the program.
+  const type = parent === "Object" ? undefined : fields.$;
+  const isIgnored = (name: string) => Object(fields[name]).$ === "undefined" || (parent === "Error" && name === "code");
+  const names = Object.keys(fields).filter((name) => !isIgnored(name));
+  return `{${names.sort().map((name) => `${JSON.stringify(name)}:${canonical(fields[name], type)}`)}}`;
 }
 
 export function needsStore(actor: string): Refusal {

@@ -20,6 +20,9 @@ export interface WireType<T extends object = any, Wire = any> {
  * that `class`, `encode` and `decode` fit together, which the compiler does not do for a literal in an array.
  *
  * Only the result of `encode` travels. So an error of such a type arrives without its causes.
+ *
+ * The type covers the objects of the class and of its subclasses. It also covers those of another class with the same
+ * name if `instanceof` accepts them, because zod 4 throws an unexported twin of `ZodError`.
  */
 export function wireType<T extends object, Wire>(type: WireType<T, Wire>): WireType<T, Wire> {
   return type;
@@ -126,12 +129,17 @@ export class Encoded {
 export class WireTypes {
   readonly #byName: ReadonlyMap<string, WireType>;
   readonly #byClass: ReadonlyMap<unknown, WireType>;
+  /** The types whose classes define `instanceof` themselves, by the name of the class. */
+  readonly #withTwins: ReadonlyMap<unknown, WireType>;
   #isEncoded = false;
 
   constructor(given: readonly WireType[]) {
     const types = given.map(synchronous);
     this.#byName = new Map(types.map((type) => [type.name, type]));
     this.#byClass = new Map(types.map((type) => [type.class, type]));
+    // Not for `errorType`: it restores an error from the prototype, which such a class would not accept as its own.
+    const withTwins = types.filter((type) => !type.sendsCauses && definesInstanceOf(type.class));
+    this.#withTwins = new Map(withTwins.map((type) => [type.class.name, type]));
   }
 
   named(name: string): WireType | undefined {
@@ -153,11 +161,22 @@ export class WireTypes {
     if (value instanceof Encoded) return value.type;
     if (this.#byClass.size === 0) return undefined;
     for (let at: object | null = value; at !== null; at = Object.getPrototypeOf(at)) {
-      const type = this.#byClass.get(at.constructor);
+      const type = this.#byClass.get(at.constructor) ?? this.#ofTwin(value, at.constructor);
       if (type !== undefined) return type;
     }
     return undefined;
   }
+
+  /** `instanceof` alone is not enough: the `ZodRealError` of zod 4 accepts every error. */
+  #ofTwin(value: object, Class: unknown): WireType | undefined {
+    if (this.#withTwins.size === 0 || typeof Class !== "function") return undefined;
+    const type = this.#withTwins.get(Class.name);
+    return type !== undefined && value instanceof type.class ? type : undefined;
+  }
+}
+
+function definesInstanceOf(Class: WireType["class"]): boolean {
+  return Class[Symbol.hasInstance] !== Function.prototype[Symbol.hasInstance];
 }
 
 function encodedType(name: string): WireType {

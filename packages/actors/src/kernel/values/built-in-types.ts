@@ -1,3 +1,4 @@
+/// <reference lib="es2024.string" />
 const { types } = process.getBuiltinModule("node:util");
 
 type Convert = (part: unknown) => unknown;
@@ -95,11 +96,14 @@ export const BUILT_IN_TYPES: readonly BuiltInType[] = [
       visit(cause, ".cause");
       visit(errors, ".errors");
     },
-    toStored: ({ cause, errors, message, name }, part) => ({
-      value: part({ name, message, ...(cause !== undefined && { cause }), ...(Array.isArray(errors) && { errors }) }),
-    }),
+    toStored(error, part) {
+      const { cause, errors, message, name } = error;
+      const code = codeOf(error);
+      const fields = { name, message, ...(cause !== undefined && { cause }), ...(Array.isArray(errors) && { errors }) };
+      return { value: part(code === undefined ? fields : { ...fields, code }) };
+    },
     isStored: (value) => typeof Object(value).message === "string",
-    fromStored: ({ value }, part) => toError(part(value) as AggregateError),
+    fromStored: ({ value }, part) => toError(part(value) as CarriedError),
   }),
 ];
 
@@ -109,18 +113,37 @@ export function builtInTypeOf(value: object): BuiltInType | undefined {
   return BUILT_IN_TYPES.find(({ Class }) => value instanceof Class);
 }
 
+/** What is kept of an error that is sent or stored as a value. Further fields can hold secrets, and are left out. */
+export type CarriedError = AggregateError & { readonly code?: unknown };
+
+/** The `code` that an error keeps as a value. Undefined for an error with `toJSON`, which decides what is sent. */
+export function codeOf(error: object): string | number | undefined {
+  try {
+    const { code, toJSON } = error as { readonly code?: unknown; readonly toJSON?: unknown };
+    if (toJSON !== undefined) return undefined;
+    return typeof code === "number" || (typeof code === "string" && code.isWellFormed()) ? code : undefined;
+  } catch {
+    // A getter that throws has no code to keep.
+    return undefined;
+  }
+}
+
 function copyOfError(error: Error & { readonly errors?: unknown }): Error {
   const { cause, errors, message, name } = error;
   const copy = Array.isArray(errors) ? new AggregateError(errors, message, { cause }) : new Error(message, { cause });
-  return Object.defineProperty(copy, "name", { value: name });
+  return withCode(Object.defineProperty(copy, "name", { value: name }), codeOf(error));
 }
 
-export function toError({ errors, message, name, ...options }: AggregateError): Error {
+export function toError({ code, errors, message, name, ...options }: CarriedError): Error {
   const error =
     errors === undefined
       ? new (ERRORS.get(name) ?? Error)(message, options)
       : new AggregateError(errors, message, options);
-  return error.name === name ? error : Object.assign(error, { name });
+  return withCode(error.name === name ? error : Object.assign(error, { name }), code);
+}
+
+function withCode(error: Error, code: unknown): Error {
+  return code === undefined ? error : Object.assign(error, { code });
 }
 
 /** Reads a stored value with a function whose errors would quote it to callers and in the log. */

@@ -1,7 +1,7 @@
 /// <reference lib="es2024.string" />
 import { isActorRef } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
-import { builtInTypeOf } from "./built-in-types.js";
+import { builtInTypeOf, codeOf } from "./built-in-types.js";
 import { hasToJson, isBinary, sendable, Tagged } from "./special-values.js";
 
 /** U+FFFD, which UTF-8 has in place of a lone surrogate. */
@@ -84,7 +84,7 @@ function partsOfError(error: Error): Parted {
     make: ([name, message, cause, exact]) =>
       Object.assign(
         errors ? new AggregateError([]) : new Error(),
-        { name, message, cause },
+        { name, message, cause, code: codeOf(error) },
         errors && { errors: exact },
       ),
   };

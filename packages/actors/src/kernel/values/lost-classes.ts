@@ -1,8 +1,10 @@
+import { excerpt } from "@rollcall/core/internal";
 import type { Logger } from "@rollcall/membership";
 import { isActorRef } from "../definition/reference.js";
 import type { WireTypes } from "../definition/wire-types.js";
-import { BUILT_IN_TYPES } from "./built-in-types.js";
-import { isBinary } from "./special-values.js";
+import { furtherFields, registrableName, registrationOf, wireTypeOf } from "../errors/error-registration.js";
+import { BUILT_IN_TYPES, codeOf } from "./built-in-types.js";
+import { hasToJson, isBinary } from "./special-values.js";
 
 const { types } = process.getBuiltinModule("node:util");
 
@@ -10,29 +12,60 @@ const { types } = process.getBuiltinModule("node:util");
 const KEPT: ReadonlySet<string> = new Set(["Object", ...BUILT_IN_TYPES.map(({ Class }) => Class.name)]);
 /** A program can create classes without end. */
 const MAX_WARNINGS = 256;
+/** Maximum number of fields that a warning names. */
+const MAX_FIELDS = 5;
+const WHEN = "when it is stored or sent to another node";
 
-/** Returns a function that warns, once for each class, if an object loses its class on another node or in a store. */
+/**
+ * Returns a function that warns, once for each class, if an object loses its class on another node or in a store. An
+ * error stays an error, so it gets the warning only if it loses fields.
+ */
 export function warnOfLostClasses(registered: WireTypes, logger: Logger): (value: object) => void {
   const checked = new WeakSet<object>();
   const named = new Set<string>();
   return (value) => {
     const Class: unknown = value.constructor;
     if (typeof Class !== "function" || checked.has(Class)) return;
+    const isError = value instanceof Error || types.isNativeError(value);
+    // Errors of one class differ in their fields, so the check goes on until one of them loses any.
+    const lost = isError ? lostFields(value) : [];
+    if (isError && lost.length === 0) return;
     checked.add(Class);
     const name = String(Class.name) || "(anonymous)";
-    if (KEPT.has(name) || hasOwnForm(value) || registered.of(value) !== undefined) return;
+    if ((!isError && (KEPT.has(name) || hasOwnForm(value))) || registered.of(value) !== undefined) return;
     if (named.has(name) || named.size >= MAX_WARNINGS) return;
     named.add(name);
-    const what = `an object of the class ${name} loses its class when it is stored or sent to another node`;
-    const rest = "toJSON" in value ? ": only the result of its toJSON() arrives" : "";
-    const type = `wireType({ name: "${name}", class: ${name}, encode, decode })`;
-    const message = `${what}${rest}. Add ${type} to settings.actors.types on all nodes, or pass plain data`;
+    const message = isError ? describeLostFields(value, name, lost) : describeLostClass(value, name);
     // Not at once: a value is being encoded, and a logger that publishes would use the same buffer.
     void Promise.resolve().then(() => logger.warn({ class: name }, message));
   };
 }
 
 function hasOwnForm(value: object): boolean {
-  if (value instanceof Error || types.isNativeError(value)) return true;
   return Array.isArray(value) || isBinary(value) || isActorRef(value) || types.isBoxedPrimitive(value);
+}
+
+function lostFields(error: object): string[] {
+  if (hasToJson(error)) return [];
+  const isAggregate = (error as Error).name === "AggregateError";
+  const isKept = (name: string) => (name === "code" ? codeOf(error) !== undefined : name === "errors" && isAggregate);
+  return furtherFields(error).filter((name) => !isKept(name));
+}
+
+function describeLostClass(value: object, name: string): string {
+  const rest = "toJSON" in value ? ": only the result of its toJSON() arrives" : "";
+  return `an object of the class ${name} loses its class ${WHEN}${rest}. ${adviceFor(wireTypeOf(name))}`;
+}
+
+/** Names the fields, but not their values, which can hold secrets. */
+function describeLostFields(error: object, name: string, lost: readonly string[]): string {
+  const shown = lost.slice(0, MAX_FIELDS).map((field) => excerpt(field));
+  const fields = [...shown, ...(lost.length > MAX_FIELDS ? ["…"] : [])].join(", ");
+  const advice =
+    registrableName(error) === undefined ? "Pass these fields as plain data" : adviceFor(registrationOf(error, name));
+  return `an error of the class ${name} loses fields ${WHEN}: ${fields}. ${advice}`;
+}
+
+function adviceFor(type: string): string {
+  return `Add ${type} to settings.actors.types on all nodes, or pass plain data`;
 }

@@ -2,7 +2,7 @@ import { addExtension } from "msgpackr";
 import { CONTEXT } from "../definition/distributed-actor.js";
 import { type AnyActorRef, isActorRef, isShapeKey, shapeOf } from "../definition/reference.js";
 import { list, type WireContext, type WireType } from "../definition/wire-types.js";
-import { BUILT_IN_TYPES, builtInTypeOf, toError } from "./built-in-types.js";
+import { BUILT_IN_TYPES, builtInTypeOf, type CarriedError, codeOf, toError } from "./built-in-types.js";
 
 const { types } = process.getBuiltinModule("node:util");
 
@@ -39,6 +39,22 @@ export class Tagged {
 let replacement: unknown;
 
 // msgpackr checks the extensions for each object that is neither plain nor an array, the latest one first.
+addExtension({
+  // The form of msgpackr, with the code as a fifth entry, which released nodes ignore. msgpackr writes all other errors.
+  Class: classMatching((value) => value instanceof Error && codeOf(value) !== undefined),
+  type: ERROR_TYPE,
+  write: (error: Error) => {
+    const errors = error instanceof AggregateError ? error.errors : undefined;
+    return [error.name, error.message, error.cause, errors, codeOf(error)];
+  },
+  // Replaces the reader of msgpackr, which calls a member of `Object.prototype` for an error with the name of one.
+  read: (data: unknown) => {
+    const [name, message, cause, errors = [], code] = list(data);
+    const all = name === "AggregateError" ? list(errors) : undefined;
+    return toError({ name, message, cause, errors: all, code } as CarriedError);
+  },
+});
+
 addExtension({
   Class: classMatching((value, { checkClass }) => {
     if (typeof value === "function") return false;
@@ -96,16 +112,6 @@ addExtension({
     throw new Error(`the type ${JSON.stringify(name)} is missing in settings.actors.types of this node`);
   },
 });
-
-addExtension({
-  // Replaces the reader of msgpackr, which calls a member of `Object.prototype` for an error with the name of one.
-  type: ERROR_TYPE,
-  read: (data: unknown) => {
-    const [name, message, cause, errors = []] = list(data);
-    const all = name === "AggregateError" ? list(errors) : undefined;
-    return toError({ name, message, cause, errors: all } as AggregateError);
-  },
-} as Parameters<typeof addExtension>[0]);
 
 function pair(data: unknown): [string, unknown] {
   if (Array.isArray(data) && typeof data[0] === "string") return data as [string, unknown];
