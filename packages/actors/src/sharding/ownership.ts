@@ -1,6 +1,7 @@
 import { isLiving, type OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorServices } from "../kernel/index.js";
 import type { Activation } from "./activations/activation.js";
+import { hasStoreMark } from "./activations/shard-states.js";
 import type { ShardType } from "./definition/shard-type.js";
 import type { ClaimMessage, OwnershipMessage } from "./grants/claim.js";
 import { type Grantors, grantorsOf } from "./grants/grantors.js";
@@ -13,6 +14,8 @@ import { ShardGroup } from "./shard-group.js";
 
 /** Maximum size of a state's part in one message, in bytes. */
 const PART_BYTES = 256 * 1024;
+const UNSAVED_STATES =
+  "what onPassivate has returned is lost, because a store does not save it, and no other node has taken it over. Write what has to survive a restart with this.context.storage.set()";
 
 /** The singletons of a node, or its entities: the types that it hosts, and the states that it holds for any type. */
 export class Ownership {
@@ -210,12 +213,21 @@ export class Ownership {
   }
 
   #stop(): void {
-    const { countStates, noun } = this.#protocol;
+    const { countStates, noun, slotOf } = this.#protocol;
     const { handover, node } = this.#services;
     let states = 0;
+    /** For each type that loses a result of `onPassivate`, whether it has a store. */
+    const losers = new Map<string, boolean>();
+    for (const [type, group] of this.#groups) {
+      if ([...group.table.distinct].some((shard) => shard.states.size > 0)) losers.set(type, hasStore(group));
+    }
     for (const name of this.states.names) {
       const held = this.states.consume(name);
-      if (held !== undefined) states += countStates(held.bytes);
+      const count = held === undefined ? 0 : countStates(held.bytes);
+      const [type] = slotOf(name);
+      states += count;
+      if (held === undefined || count === 0 || losers.has(type)) continue;
+      losers.set(type, hasStore(this.#groups.get(type)) || hasStoreMark(this.#services, held.bytes));
     }
     for (const group of this.#groups.values()) states += group.stop();
     handover.lose(states);
@@ -224,6 +236,9 @@ export class Ownership {
       const advice = "Look for slow hooks and busy members, or raise settings.leave.stepTimeoutMs";
       node.logger.error(details, `states are lost: the time for the handover is up. ${advice}`);
     } else if (states > 0) node.logger.info(details, "states are lost: no member is left that can hold them");
+    // A program that has set a store expects that a restart loses nothing.
+    const types = [...losers.keys()].filter((type) => losers.get(type));
+    if (types.length > 0) node.logger.warn({ types }, UNSAVED_STATES);
     this.#phase = "stopped";
     this.#preVote.stop();
     this.states.stop();
@@ -261,4 +276,8 @@ export class Ownership {
   #resume(nodeId: string): void {
     for (const { table } of this.#groups.values()) for (const shard of table.distinct) shard.calls.resume(nodeId);
   }
+}
+
+function hasStore(group: ShardGroup | undefined): boolean {
+  return group?.type.storage?.store !== undefined;
 }

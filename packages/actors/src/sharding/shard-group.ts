@@ -86,7 +86,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     claimants: ReadonlySet<string> = new Set(),
     preVote?: PreVote,
   ) {
-    const { clock, turns } = services.node;
+    const { clock } = services.node;
     this.services = services;
     this.takeovers = new Takeovers(services.shared.typesTakingOver);
     this.guard = guardOf(services.node);
@@ -110,7 +110,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
       (name) => activationOf(name)?.work,
     );
     const needsHooks = type.single !== undefined || type.workers !== undefined || hasStore;
-    this.actor = activationClass(type.actor, needsHooks, activationOf, turns);
+    this.actor = activationClass(type.actor, needsHooks, activationOf, services.node);
     this.table = new ShardTable(this, (copy, original) => {
       this.delays?.copied(copy, original);
       if (this.takeovers.isWaiting(original)) this.takeovers.enqueue(copy);

@@ -37,8 +37,11 @@ export function describeChain(chain: Chain): string {
     const causes = callsBack(titles) ? `${hooks}. ${CALL_BACK}` : `${hooks}.`;
     return `Each of these calls waits for the next: ${calls}. Find out why the last call is slow. ${causes} Otherwise give each call a longer timeoutMs.`;
   }
-  const remedy = "Pass the data as an argument instead of calling back, do not await one of the calls";
-  return `${DEADLOCK} ${calls}. An actor handles one call at a time. ${remedy}, or make the actor that is called back reentrant.`;
+  const safe =
+    "If one of the calls only reads, make its method a query. Between actors with a store, make it a send: this.context.storage.send(reference)";
+  const others =
+    "Or pass the data as an argument instead of calling back, do not await one of the calls, or make the actor that is called back reentrant";
+  return `${DEADLOCK} ${calls}. An actor handles one call at a time. ${safe}. ${others}.`;
 }
 
 /**

@@ -30,7 +30,7 @@ export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waited
   if (isCrowded) return `The actor gets more calls than it can handle${line}. ${LESS_LOAD}`;
   if (isHookRunning) return `The actor is still ${cell.isStopping ? "stopping" : "starting"}.`;
   const advice =
-    "Give a timeout to whatever that method awaits. If it waits for this actor, or for one that waits for it, make one of them reentrant.";
+    "Give a timeout to whatever that method awaits. If it waits for this actor, or for one that waits for it, use a query or a send for one of the calls, or make one of the actors reentrant.";
   return `The actor is still handling ${cell.current}${line}. ${advice}`;
 }
 

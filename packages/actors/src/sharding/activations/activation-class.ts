@@ -1,5 +1,6 @@
 import type { TurnScheduler } from "@rollcall/core/internal";
-import type { ActorClass } from "../../kernel/index.js";
+import type { Logger } from "@rollcall/membership";
+import { type ActorClass, methodTable } from "../../kernel/index.js";
 import type { Activation, ActivationHooks } from "./activation.js";
 
 interface Instance extends ActivationHooks {
@@ -18,7 +19,7 @@ export function activationClass(
   actor: ActorClass,
   isAlways: boolean,
   activationOf: (name: string) => Activation | undefined,
-  turns: TurnScheduler,
+  { logger, turns }: { readonly logger: Logger; readonly turns: TurnScheduler },
 ): ActorClass {
   const Base = actor as unknown as new (...args: unknown[]) => Instance;
   const prototype = Base.prototype as ActivationHooks;
@@ -43,7 +44,11 @@ export function activationClass(
     await activations.get(this)?.stop(this, (fields.get(this) ?? prototype).onStop);
   }
 
+  const checkHooks = warnOfForeignHook(actor, logger);
+  checkHooks(prototype);
+
   const Hosted = unnamedSubclass(Base, (instance) => {
+    checkHooks(instance);
     if (!HOOKS.some((name) => Object.hasOwn(instance, name))) return;
     const hook = (name: "onStart" | "onStop") => (Object.hasOwn(instance, name) ? instance : prototype)[name];
     fields.set(instance, { onStart: hook("onStart"), onStop: hook("onStop") });
@@ -53,6 +58,19 @@ export function activationClass(
     Object.assign(Hosted.prototype, { onStart, onStop });
   Object.defineProperty(Hosted, "name", { value: actor.name });
   return Hosted as unknown as ActorClass;
+}
+
+/** Returns a function that warns once if an actor has the stop hook of Orleans and Dapr, as a method or as a field. */
+function warnOfForeignHook(actor: ActorClass, logger: Logger): (owner: object) => void {
+  let isDone = methodTable(actor).methods.has("onDeactivate");
+  return (owner) => {
+    if (isDone || !("onDeactivate" in owner)) return;
+    isDone = true;
+    logger.warn(
+      { class: actor.name },
+      "onDeactivate is no hook, so Rollcall never calls it. Rename it to onStop. Write what has to survive a crash with this.context.storage.set() in the method that changes it",
+    );
+  };
 }
 
 /** Derives a class that has no name in the source, so that V8 shows the name of the program's class in stack traces. */

@@ -294,6 +294,17 @@ export function countStates(services: ActorServices, bytes: Uint8Array): number 
   return names.difference(new Set([AGES, ALARMS, STORE])).size;
 }
 
+/** Whether packed states were left by actors with a store. So a node can tell that for a type that it does not host. */
+export function hasStoreMark(services: ActorServices, bytes: Uint8Array): boolean {
+  try {
+    const value = services.codec.unpackState(bytes, true);
+    return value instanceof Map ? value.has(STORE) : singleStates("", value).has(STORE);
+  } catch {
+    // Damaged states are lost in any case, and the caller logs them.
+    return false;
+  }
+}
+
 function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, unknown> {
   try {
     return services.codec.unpackState(bytes, true) as Map<string, unknown>;

@@ -110,7 +110,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   get failure(): Refusal | undefined {
     if (this.#phase === "running") return undefined;
     if (this.#dropped !== undefined) return this.#dropped;
-    const message = `${titleOf(this.name)} has stopped, so its storage takes no more writes.`;
+    const cure = "If a timer writes, set an alarm instead, which moves with the actor, or cancel the timer in onStop";
+    const message = `${titleOf(this.name)} has stopped, so its storage takes no more writes. ${cure}.`;
     this.#stopped ??= new Refusal("NOT_CONFIRMED", message, { actor: this.name });
     return this.#stopped;
   }

@@ -21,7 +21,8 @@ describe.each(LAYOUTS)("with %s", (layout) => {
         await world.call(world.bOfOwner, () => world.call(ref, () => {}));
       });
       const { message } = await world.failure(call);
-      expect(message).toMatch(/These calls wait for each other: .* reentrant/);
+      expect(message).toMatch(/These calls wait for each other: .* query\b.* send\b.* reentrant/);
+      expect(message.indexOf("query")).toBeLessThan(message.indexOf("reentrant"));
       expect(message).toContain(`b.run() → ${a} → ${a}`);
       await world.clock.advance(1_000);
     }
