@@ -8,6 +8,8 @@ import type { CallOwner, ScheduledCall, TimerQueue } from "./timer-queue.js";
 export class ProcessClock implements Clock, CallOwner {
   /** Maintained by the timer queue. */
   pending = 0;
+  /** @internal The actors of the process call it with the time of each alarm that the program sets. */
+  onAlarmSet: ((at: number) => void) | undefined;
   readonly #queue: TimerQueue;
   readonly #now: () => number;
   readonly #startsAt: () => number;

@@ -7,6 +7,7 @@ import type { Lease } from "@rollcall/core/lease";
 import type { Store } from "@rollcall/core/store";
 import { bugLogger } from "./bug-logger.js";
 import type { ProcessClock } from "./process-clock.js";
+import { RealTimeAlarms } from "./real-time-alarms.js";
 import { randomNodeId, randomNonce, seededRandom } from "./seeded-random.js";
 import { SimulatedLeases } from "./simulated-leases.js";
 import { SimulatedNetwork, type SimulatedNetworkOptions } from "./simulated-network.js";
@@ -78,6 +79,7 @@ export class SimulatedCluster implements AsyncDisposable {
   readonly #options: SimulatedClusterOptions;
   readonly #stores = new WeakMap<ClusterSystem, Store>();
   readonly #processes = new Map<ClusterSystem, SimulatedProcess>();
+  readonly #realTimeAlarms = new RealTimeAlarms();
   #hosts = 0;
   #started = 0;
 
@@ -145,6 +147,7 @@ export class SimulatedCluster implements AsyncDisposable {
       const simulated = settings.lease;
       this.#options.configure?.(settings);
       configure?.(settings);
+      this.#realTimeAlarms.watch(process.clock, () => settings.logger);
       // Each node stands for a process of its own, so none replaces another.
       settings.development = false;
       if (this.#options.backend) settings.backend = this.#backendOf(process.clock, host);

@@ -19,6 +19,11 @@ export interface AlarmHook {
   onTaskFailed?(name: string): unknown;
 }
 
+/** A clock of `@rollcall/testkit` looks at the time of each alarm, to notice one that was computed from the real time. */
+interface AlarmClock extends Clock {
+  onAlarmSet?: ((at: number) => void) | undefined;
+}
+
 /** The alarm whose handler runs. */
 interface Firing {
   readonly name: string;
@@ -36,7 +41,7 @@ export class InstanceAlarms {
   /** True until `onActivate` has returned. */
   isStarting = true;
   readonly #gate: Writable;
-  readonly #clock: Clock;
+  readonly #clock: AlarmClock;
   #firing: Firing | undefined;
 
   constructor(gate: Writable, clock: Clock) {
@@ -100,6 +105,7 @@ export class InstanceAlarms {
       const advice = `Pass milliseconds since 1970, not seconds or a duration, ${example}`;
       throw invalid(`The time of the alarm ${name} is ${at}, which is long ago. ${advice}`);
     }
+    this.#clock.onAlarmSet?.(at);
     return setAlarm(Math.max(0, Math.ceil(at)));
   }
 
