@@ -11,6 +11,7 @@ import { ActorError } from "./kernel/errors/actor-error.js";
 import type { DrainingStreams } from "./kernel/lifecycle/open-streams.js";
 import type { ActorRuntime, ActorsExplanation, CreateActorRuntime } from "./runtime/actor-runtime.js";
 
+export type { MethodHint } from "./kernel/definition/distributed-actor.js";
 export { ActorError, type CreateActorRuntime, RUNTIME };
 
 /** Maximum size of the frames that wait while the runtime is loaded, in bytes. */

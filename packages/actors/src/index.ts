@@ -9,7 +9,14 @@
 Object.defineProperty(globalThis, Symbol.for("@rollcall/cluster.usesActors"), { value: true, configurable: true });
 
 export type { DeadLetter } from "./kernel/calls/dead-letters.js";
-export type { ActorClass, ActorSpec, ArgumentsOf, Sound, SpawnOptions } from "./kernel/definition/actor-class.js";
+export type {
+  ActorClass,
+  ActorContract,
+  ActorSpec,
+  ArgumentsOf,
+  Sound,
+  SpawnOptions,
+} from "./kernel/definition/actor-class.js";
 export type { ActorRuntimeContext, FenceFloor, FenceSource } from "./kernel/definition/actor-runtime-context.js";
 export type { ActorSettings, ReceptionistSettings, SingletonSettings } from "./kernel/definition/actor-settings.js";
 export type {

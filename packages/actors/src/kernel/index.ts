@@ -10,7 +10,7 @@ export { PeerChannel } from "./calls/peer-channel.js";
 export { Peers } from "./calls/peers.js";
 export { PendingCall, PendingCalls, type RepeatedCallOptions } from "./calls/pending-calls.js";
 export { adopt } from "./calls/received-calls.js";
-export type { ActorClass, ArgumentsOf, Sound, SpawnOptions } from "./definition/actor-class.js";
+export type { ActorClass, ActorContract, ArgumentsOf, Sound, SpawnOptions } from "./definition/actor-class.js";
 export {
   type ActorRuntimeContext,
   type FenceFloor,
@@ -38,11 +38,12 @@ export {
   type ActorTermination,
   type AnyActor,
   DistributedActor,
+  type MethodHint,
   type MethodsOf,
   type TerminationReason,
   type Watch,
 } from "./definition/distributed-actor.js";
-export { type Behaviour, type MethodTable, methodTable } from "./definition/distributed-methods.js";
+export { type Behaviour, contractTable, type MethodTable, methodTable } from "./definition/distributed-methods.js";
 export type { DurableStorage, FailedSend, ListsAndSends, Sender, StoredList } from "./definition/durable-storage.js";
 export {
   ActorId,

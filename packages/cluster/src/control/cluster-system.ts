@@ -1,5 +1,6 @@
 import type {
   ActorClass,
+  ActorContract,
   ActorId,
   ActorRef,
   ActorRuntime,
@@ -17,7 +18,7 @@ import type {
   Sound,
   Watch,
 } from "@rollcall/actors";
-import { ActorError, type CreateActorRuntime, RUNTIME } from "@rollcall/actors/host";
+import { ActorError, type CreateActorRuntime, type MethodHint, RUNTIME } from "@rollcall/actors/host";
 import { checkOptionNames, describeValue, detached } from "@rollcall/core";
 import type { Backend } from "@rollcall/core/backend";
 import { SYSTEM_VERSION, VERSION } from "@rollcall/core/internal";
@@ -139,11 +140,11 @@ export class ClusterSystem implements AsyncDisposable {
   spawn<Class extends ActorClass>(
     actor: Class & Sound<Class>,
     ...args: ArgumentsOf<Class>
-  ): ActorRef<InstanceType<Class>>;
+  ): ActorRef<InstanceType<Class>, MethodHint>;
   spawn<Class extends ActorClass>(
     actor: ActorSpec<Class & Sound<Class>>,
     ...args: ArgumentsOf<Class>
-  ): ActorRef<InstanceType<Class>>;
+  ): ActorRef<InstanceType<Class>, MethodHint>;
   spawn(actor: ActorClass | ActorSpec<ActorClass>, ...args: readonly unknown[]): AnyActorRef {
     const spec = typeof actor === "function" ? { actor } : actor;
     const actors = this.#actorsFor(spec?.actor ?? actor);
@@ -154,13 +155,14 @@ export class ClusterSystem implements AsyncDisposable {
   /**
    * Returns a reference to an actor on any node. Does not check whether the actor exists.
    *
+   * @param actor the actor's class, or an abstract class that it extends
    * @param id the result of `String(reference)`, or a node with the name of the actor
    * @throws ActorError `INVALID_ACTOR` or `INVALID_ID`
    */
-  resolve<Class extends ActorClass>(
+  resolve<Class extends ActorContract>(
     actor: Class & Sound<Class>,
     id: ActorId | string | { readonly node: UniqueNode; readonly name: string },
-  ): ActorRef<InstanceType<Class>> {
+  ): ActorRef<InstanceType<Class>, MethodHint> {
     return this.#actorsFor(actor).resolve(actor, id) as ActorRef<InstanceType<Class>>;
   }
 
@@ -220,7 +222,7 @@ export class ClusterSystem implements AsyncDisposable {
         const ref = detached(() => this.#actorsFor(spec?.actor ?? actor).singletons.host(name, spec, args));
         return ref as ActorRef<InstanceType<Class>>;
       },
-      proxy: <Class extends ActorClass>(name: string, actor: Class) =>
+      proxy: <Class extends ActorContract>(name: string, actor: Class) =>
         this.#actorsFor(actor).singletons.proxy(name, actor) as ActorRef<InstanceType<Class>>,
       explain: () => this.#node.actors.running?.explain().singletons ?? [],
       stop: async (name) => await detached(() => this.#node.actors.running?.singletons.unhost(name)),

@@ -4,6 +4,12 @@ import type { AnyActorRef } from "./reference.js";
 /** A class of actors that can be spawned. */
 export type ActorClass = new (...args: never[]) => AnyActor;
 
+/**
+ * A class that describes actors to their callers. It may be abstract, so that a caller needs none of the actor's code.
+ * A method that returns a stream cannot be abstract: write it as an empty generator, `async *lines() {}`.
+ */
+export type ActorContract = abstract new (...args: never[]) => AnyActor;
+
 /** The parameters of the class's constructor. */
 export type ArgumentsOf<Class> = Class extends new (...args: infer Args) => unknown ? Args : never;
 
@@ -36,7 +42,7 @@ export interface ActorSpec<Class extends ActorClass> extends SpawnOptions {
 }
 
 /** An actor class whose distributed methods exist, are public, and can be called from other nodes. */
-export type Sound<Class extends ActorClass> = [Missing<InstanceType<Class>>] extends [never]
+export type Sound<Class extends ActorContract> = [MissingOwn<InstanceType<Class>>] extends [never]
   ? [Local<InstanceType<Class>>] extends [never]
     ? Class
     : { readonly "takes or gives what cannot be sent to another node": Local<InstanceType<Class>> }
@@ -46,6 +52,9 @@ export type Sound<Class extends ActorClass> = [Missing<InstanceType<Class>>] ext
 type Missing<Actor> = {
   [Name in MethodsOf<Actor>]: Name extends keyof Actor ? (Actor[Name] extends Method ? never : Name) : Name;
 }[MethodsOf<Actor>];
+
+/** The compiler falls back to `AnyActor` if a class does not fit for another reason. Its error should name only that. */
+type MissingOwn<Actor> = AnyActor extends Actor ? never : Missing<Actor>;
 
 /** Distributed methods with parameters or results that cannot be sent to another node. */
 type Local<Actor> = {
@@ -73,12 +82,13 @@ type Unsendable =
   | { next(...args: never[]): unknown; [Symbol.iterator](): unknown }
   | { next(...args: never[]): unknown; [Symbol.asyncIterator](): unknown };
 
-/** Types that can be sent as a whole, and are not searched. */
-type Whole = AnyActorRef | Date | RegExp | Error | ArrayBuffer | ArrayBufferView;
+/** Types that can be sent as a whole, and are not searched. A brand on a primitive exists only for the compiler. */
+type Whole = string | number | bigint | boolean | AnyActorRef | Date | RegExp | Error | ArrayBuffer | ArrayBufferView;
 
 /**
  * The parts of a type that cannot be sent, or `never`. Stops at a depth of four, because types can be recursive.
- * Functions in an object are ignored: they may be methods of a class, which are left out when an object is sent.
+ * Functions in an object are ignored: they may be methods of a class, which are left out when an object is sent. So are
+ * fields whose key is a symbol, such as a brand.
  */
 type UnsendableIn<T, Depth extends 1[] = []> = 0 extends 1 & T
   ? never
@@ -93,5 +103,11 @@ type UnsendableIn<T, Depth extends 1[] = []> = 0 extends 1 & T
           : T extends ReadonlySet<infer Item> | readonly (infer Item)[]
             ? UnsendableIn<Item, [...Depth, 1]>
             : T extends object
-              ? { [Key in keyof T]-?: T[Key] extends Method ? never : UnsendableIn<T[Key], [...Depth, 1]> }[keyof T]
+              ? {
+                  [Key in keyof T]-?: Key extends symbol
+                    ? never
+                    : T[Key] extends Method
+                      ? never
+                      : UnsendableIn<T[Key], [...Depth, 1]>;
+                }[keyof T]
               : never;

@@ -129,10 +129,15 @@ export type MethodsOf<Actor> = Actor extends {
  * When an actor stops, its streams end after the last call, and before `onPassivate` and `onStop`. The reader gets
  * `ACTOR_STOPPED`, unless the generator throws an error of its own. If a generator ignores its signal, the node logs a
  * warning after 2 s, and stops the actor anyway.
+ *
+ * @typeParam _Hint has no effect on the reference. The compiler prints it when a method is missing
  */
-export type ActorRef<Actor extends AnyActor = AnyActor> = AnyActorRef & {
+export type ActorRef<Actor extends AnyActor = AnyActor, _Hint = MethodHint> = AnyActorRef & {
   readonly [Name in MethodsOf<Actor> & keyof Actor]: Remotely<Actor[Name]>;
 };
+
+/** Functions that return a reference pass this to `ActorRef`, because the compiler prints only the arguments that are written. */
+export type MethodHint = "to call a method, name it in DistributedActor.with(…)";
 
 type Remotely<Method> = Method extends (...args: infer Args) => infer Result
   ? (...args: Args) => Outcome<Result>

@@ -1,6 +1,6 @@
 import { describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../errors/actor-error.js";
-import type { ActorClass } from "./actor-class.js";
+import type { ActorClass, ActorContract } from "./actor-class.js";
 import { type AnyActor, type MethodsOf, NAMES, QUERIES } from "./distributed-actor.js";
 import { isShapeKey, QUERY_SUFFIX, type RefShape, refShape, STREAM_SUFFIX } from "./reference.js";
 
@@ -41,7 +41,7 @@ const MARK = Symbol.for("@rollcall/cluster.distributed");
  *
  *     class Counter extends DistributedActor<"add"> { … }
  *
- * If the names and the methods do not match, `spawn` and `resolve` throw `INVALID_ACTOR`. TypeScript, esbuild and tsx
+ * If the names and the methods do not match, `spawn` and `host` throw `INVALID_ACTOR`. TypeScript, esbuild and tsx
  * support standard decorators. The type stripping of Node.js does not.
  */
 export function distributed(options: DistributedOptions = {}) {
@@ -68,6 +68,8 @@ export interface MethodTable {
   /** The shape of references to its actors. */
   readonly shape: RefShape;
   readonly reentrant: boolean;
+  /** @internal The first distributed method that the class does not implement. */
+  readonly missing?: string | undefined;
   /** Number of the last generated name. */
   numbered: number;
 }
@@ -86,8 +88,22 @@ const TABLES = new WeakMap<object, MethodTable>();
 /** Names with another meaning: for references, for JavaScript, or for the lifecycle of actors. */
 const RESERVED = /^(then|constructor|toJSON|toString|onStart|onStop|terminated)$/;
 
-/** Cached per class. @throws ActorError `INVALID_ACTOR` if the marks do not match the methods */
+/** For a class that this node runs. @throws ActorError `INVALID_ACTOR` if the marks do not match the methods */
 export function methodTable(actor: ActorClass): MethodTable {
+  const table = contractTable(actor);
+  const { missing } = table;
+  if (missing === undefined) return table;
+  const what = `${nameOf(actor)} says that ${missing} is distributed, but has no method of that name`;
+  const arrow = `If ${missing} is a field with an arrow function, write it as a method: ${missing}(…) { … }`;
+  throw new ActorError("INVALID_ACTOR", `${what}. ${arrow}. If it is abstract, pass the subclass that implements it.`);
+}
+
+/**
+ * For a class that this node only calls, whose methods may be abstract. Cached per class.
+ *
+ * @throws ActorError `INVALID_ACTOR` if the marks are invalid
+ */
+export function contractTable(actor: ActorContract): MethodTable {
   let table = TABLES.get(actor);
   if (table === undefined) {
     if (typeof actor !== "function" || actor.prototype === undefined) {
@@ -99,12 +115,16 @@ export function methodTable(actor: ActorClass): MethodTable {
   return table;
 }
 
+function nameOf(actor: { readonly name: string }): string {
+  return actor.name || "An actor without a name";
+}
+
 function makeTable(actor: ActorStatics): MethodTable {
   const marks = marksOf(actor.prototype);
   const named = actor[NAMES];
   const names = new Set([...(named ?? []), ...marks.keys()]);
   const fail = (what: string): never => {
-    throw new ActorError("INVALID_ACTOR", `${actor.name || "An actor without a name"} ${what}.`);
+    throw new ActorError("INVALID_ACTOR", `${nameOf(actor)} ${what}.`);
   };
   // A worker may have nothing but its work.
   if (names.size === 0 && !("run" in actor.prototype))
@@ -122,8 +142,6 @@ function makeTable(actor: ActorStatics): MethodTable {
     if (named !== undefined && !named.includes(name) && !marksOf(unnamedBase(actor).prototype).has(name)) {
       fail(`marks ${name} as distributed, but does not name it in DistributedActor.with(…)`);
     }
-    const implementation: unknown = Reflect.get(actor.prototype, name);
-    if (typeof implementation !== "function") fail(`says that ${name} is distributed, but has no method of that name`);
     const parameters = marks.get(name)?.parameters ?? actor.parameters?.[name] ?? [];
     if (!Array.isArray(parameters)) fail(`gives ${name} parameters that are not a list: write [schema, …]`);
     if (!parameters.every((schema) => typeof schema?.["~standard"]?.validate === "function"))
@@ -147,6 +165,7 @@ function makeTable(actor: ActorStatics): MethodTable {
     queries: queries.length === 0 ? undefined : new Set(queries),
     shape,
     reentrant: actor.reentrant === true,
+    missing: [...names].find((name) => typeof Reflect.get(actor.prototype, name) !== "function"),
     numbered: 0,
   };
 }

@@ -1,11 +1,19 @@
-import type { AnyActor, ArgumentsOf, Sound } from "../../kernel/index.js";
+import type { ActorContract, AnyActor, ArgumentsOf, Sound } from "../../kernel/index.js";
 import type { EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";
 
 /** The arguments of an entity's constructor after the key. */
 export type FurtherArguments<Class> = ArgumentsOf<Class> extends [key: string, ...rest: infer Rest] ? Rest : [];
 
-/** An actor class whose constructor takes the key first, or nothing. */
-export type EntityClass = new (key: string, ...args: never[]) => AnyActor;
+/**
+ * An actor class whose constructor takes the key first, or nothing.
+ *
+ * @typeParam _Hint has no effect. The compiler prints it when a constructor does not fit
+ */
+export type EntityClass<_Hint = "the key comes first: constructor(key: string, db: Db), and host(type, Class, db)"> =
+  new (
+    key: string,
+    ...args: never[]
+  ) => AnyActor;
 
 /** An entity is an actor that exists once in the whole cluster for each key. */
 export interface Entities {
@@ -38,12 +46,20 @@ export interface Entities {
     actor: (Class & Sound<Class>) | EntitySpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
   ): EntityType<InstanceType<Class>>;
+  /** Lets this node call the entities of a type without hosting the type. */
+  proxy<Class extends EntityClass>(
+    type: string,
+    actor: Class & Sound<Class>,
+    options?: EntityTypeOptions,
+  ): EntityType<InstanceType<Class>>;
+  // The overload above stays for programs that implement this interface.
   /**
    * Lets this node call the entities of a type without hosting the type.
    *
+   * @param actor the hosted class, or an abstract class that it extends
    * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
    */
-  proxy<Class extends EntityClass>(
+  proxy<Class extends ActorContract>(
     type: string,
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,

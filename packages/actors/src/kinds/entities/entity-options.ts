@@ -7,6 +7,7 @@ import {
   type AnyActor,
   type FailedSend,
   type HostStorageOptions,
+  type MethodHint,
   type SpawnOptions,
 } from "../../kernel/index.js";
 import {
@@ -127,7 +128,7 @@ export interface EntityRefs<Actor extends AnyActor> {
    * @param key any string of 1 to 1,024 bytes in UTF-8
    * @throws ActorError `INVALID_OPTION`
    */
-  get(key: string): ActorRef<Actor>;
+  get(key: string): ActorRef<Actor, MethodHint>;
   /** The node that owns a key, as this node sees it. Undefined if no node hosts the type. */
   ownerOf(key: string): string | undefined;
   /**

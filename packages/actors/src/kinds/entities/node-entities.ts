@@ -5,6 +5,7 @@ import {
   type ActorServices,
   type AnyActorRef,
   callsOf,
+  contractTable,
   type Delivery,
   isInRunOf,
   isMisspeltEntity,
@@ -117,6 +118,7 @@ export class NodeEntities {
   host(type: string, given: ActorClass | EntitySpec<ActorClass>, ...args: readonly unknown[]): EntityType<never> {
     const spec: EntitySpec<ActorClass> = typeof given === "object" && given !== null ? given : { actor: given };
     checkSpec(spec);
+    methodTable(spec.actor);
     const known = this.#entityType(type, spec.actor, spec);
     this.#host(known, spec, args);
     return this.#refsOf(known, spec.actor);
@@ -134,6 +136,7 @@ export class NodeEntities {
 
   hostWorkers(type: string, spec: EntitySpec<ActorClass>, args: readonly unknown[], limits: WorkerLimits): void {
     checkType(type, undefined);
+    methodTable(spec.actor);
     const known = this.#typeOf(type, spec.actor, WORKER_PLACEMENT);
     this.#host(known, spec, args, (group) => {
       known.crashes ??= new CrashCounts(this.#services, type);
@@ -186,7 +189,7 @@ export class NodeEntities {
 
   /** Finds or adds a type. @throws ActorError if the class is invalid, or the type has another kind or placement */
   #typeOf(type: string, actor: ActorClass, placement: Placement | undefined): KnownType {
-    methodTable(actor);
+    contractTable(actor);
     const known = this.#types.get(type) ?? this.#add(type, placement ?? DEFAULT_PLACEMENT);
     const { plan } = known;
     if ((plan !== undefined) !== (placement === WORKER_PLACEMENT)) {
@@ -202,7 +205,7 @@ export class NodeEntities {
   }
 
   #refsOf(known: KnownType, actor: ActorClass): EntityType<never> {
-    const { className, shape } = methodTable(actor);
+    const { className, shape } = contractTable(actor);
     const { plan, shardOf, type } = known;
     const prefix = prefixOf(type);
     if (!known.classes.has(actor)) this.#offerMethods(known, actor);
@@ -308,7 +311,7 @@ export class NodeEntities {
     services.provide({
       prefix: prefixOf(type),
       target: (name) =>
-        Object.assign(this.#target(known, name), { className: known.actor && methodTable(known.actor).className }),
+        Object.assign(this.#target(known, name), { className: known.actor && contractTable(known.actor).className }),
       refsOf: (wanted) => getterFor(known, wanted),
       deliver: (name, call, from) => {
         const shard = group()?.slotOf(name);
@@ -338,7 +341,7 @@ export class NodeEntities {
 
   /** Lets the management, which has no class, call the methods of this class by name. */
   #offerMethods(known: KnownType, actor: ActorClass): void {
-    const { className, shape } = methodTable(actor);
+    const { className, shape } = contractTable(actor);
     const methods = this.#services.shared.operatedTypes.get(known.type)?.methods;
     for (const method of callsOf(shape)) {
       methods?.set(method, async (key, args) => {

@@ -1,10 +1,17 @@
-import type { ActorClass, AnyActor, Sound } from "../../kernel/index.js";
+import type { ActorClass, ActorContract, AnyActor, Sound } from "../../kernel/index.js";
 import type { FurtherArguments } from "./entities.js";
 import type { NodeEntities } from "./node-entities.js";
 import { limitsOf, type WorkerHooks, type WorkerSpec, type WorkerType } from "./worker-options.js";
 
-/** An actor class with the method `run`, whose constructor takes the key first, or nothing. */
-export type WorkerClass = new (key: string, ...args: never[]) => AnyActor & Pick<WorkerHooks, "run">;
+/**
+ * An actor class with the method `run`, whose constructor takes the key first, or nothing.
+ *
+ * @typeParam _Hint has no effect. The compiler prints it when a class does not fit
+ */
+export type WorkerClass<_Hint = "write run(signal), and let the constructor take the key first"> = new (
+  key: string,
+  ...args: never[]
+) => AnyActor & Pick<WorkerHooks, "run">;
 
 /** Entities that run without being called. */
 export interface Workers {
@@ -28,8 +35,16 @@ export interface Workers {
     spec: WorkerSpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
   ): WorkerType<InstanceType<Class>>;
-  /** Adds, removes and calls workers that other nodes host. @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION` */
+  /** Adds, removes and calls workers that other nodes host. */
   proxy<Class extends WorkerClass>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
+  // The overload above stays for programs that implement this interface.
+  /**
+   * Adds, removes and calls workers that other nodes host.
+   *
+   * @param actor the hosted class, or an abstract class that it extends
+   * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
+   */
+  proxy<Class extends ActorContract>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
   /**
    * Stops hosting a type on this node, and resolves when the node's workers of that type have stopped. The other hosts
    * take over these workers.

@@ -1,10 +1,12 @@
 import type {
   ActorClass,
+  ActorContract,
   ActorRef,
   AlarmAttempt,
   ArgumentsOf,
   FailedSend,
   HostStorageOptions,
+  MethodHint,
   Sound,
   SpawnOptions,
   StorageOptions,
@@ -80,7 +82,7 @@ export interface Singletons {
     name: string,
     actor: SingletonOptions<Class & Sound<Class>>,
     ...args: ArgumentsOf<Class>
-  ): ActorRef<InstanceType<Class>>;
+  ): ActorRef<InstanceType<Class>, MethodHint>;
   // TypeScript 5 and 6 cannot infer the class from this union if the options have a derived type.
   /**
    * Lets this node run the instance, as long as the node is up. Returns a reference to the instance, which may run on
@@ -95,13 +97,20 @@ export interface Singletons {
     name: string,
     actor: (Class & Sound<Class>) | SingletonOptions<Class & Sound<Class>>,
     ...args: ArgumentsOf<Class>
-  ): ActorRef<InstanceType<Class>>;
+  ): ActorRef<InstanceType<Class>, MethodHint>;
+  /** Returns a reference to the instance without hosting it. Calls wait while there is no instance. */
+  proxy<Class extends ActorClass>(name: string, actor: Class & Sound<Class>): ActorRef<InstanceType<Class>, MethodHint>;
+  // The overload above stays for programs that implement this interface.
   /**
    * Returns a reference to the instance without hosting it. Calls wait while there is no instance.
    *
+   * @param actor the hosted class, or an abstract class that it extends
    * @throws ActorError `INVALID_ACTOR`, `INVALID_OPTION` or `SHUT_DOWN`
    */
-  proxy<Class extends ActorClass>(name: string, actor: Class & Sound<Class>): ActorRef<InstanceType<Class>>;
+  proxy<Class extends ActorContract>(
+    name: string,
+    actor: Class & Sound<Class>,
+  ): ActorRef<InstanceType<Class>, MethodHint>;
 }
 
 /** An entry of `explain().actors.singletons`. */

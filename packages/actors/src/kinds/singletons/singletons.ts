@@ -5,10 +5,12 @@ import { supports } from "@rollcall/membership/internal";
 import { GrantedStates } from "../../compat/index.js";
 import {
   type ActorClass,
+  type ActorContract,
   ActorError,
   ActorId,
   type ActorServices,
   type AnyActorRef,
+  contractTable,
   invalidInput,
   methodTable,
   requireServer,
@@ -120,6 +122,7 @@ export class NodeSingletons {
   host(name: string, spec: SingletonOptions<ActorClass>, args: readonly unknown[]): AnyActorRef {
     requireServer(this.#runtime, `host ${name}`, "Host it on a server, and call a singleton with proxy()");
     const known = this.#find(name);
+    methodTable(spec.actor);
     const ref = this.proxy(name, spec.actor);
     checkOptionNames("singleton.host", spec, SPEC_NAMES, this.#runtime.node.logger);
     warnOfMisplacedStore(this.#runtime.node, name, spec, args);
@@ -143,8 +146,8 @@ export class NodeSingletons {
     return ref;
   }
 
-  proxy(name: string, actor: ActorClass): AnyActorRef {
-    const { className, shape } = methodTable(actor);
+  proxy(name: string, actor: ActorContract): AnyActorRef {
+    const { className, shape } = contractTable(actor);
     const { target } = this.#find(name);
     target.className = className;
     return shape.make(target);
