@@ -15,9 +15,11 @@ export function exampleModule(page: string, marker: string): string {
   const index = examples.findIndex(({ code }) => code.includes(marker));
   const example = examples[index];
   if (example === undefined) throw new Error(`${page}.md has no example with ${marker}.`);
-  const folder = join(REPOSITORY, ".cache/guide");
+  // Other examples of the page can import one that begins with its name.
+  const name = /^\/\/ ([\w.-]+\.ts)$/m.exec(example.code)?.[1] ?? `${index}.ts`;
+  const folder = join(REPOSITORY, ".cache/guide", page.replaceAll(/[./]+/g, "-"));
   mkdirSync(folder, { recursive: true });
-  const file = join(folder, `${page.replaceAll(/[./]+/g, "-")}-${index}.ts`);
+  const file = join(folder, name);
   writeFileSync(file, example.code);
   return file;
 }
