@@ -15,9 +15,6 @@ const PACKAGES: ReadonlySet<string> = new Set([
   ...["consul", "etcd", "kubernetes", "mongodb", "mysql", "postgres"].map((name) => `adapters/${name}`),
 ]);
 
-/** The parts of core that a discovery does not run. Every adapter installs core, and source maps are half of its size. */
-const UNMAPPED = /^src\/(lease|store|traffic|url)\//;
-
 const page = await buildPage();
 
 for (const pkg of workspacePackages()) {
@@ -38,21 +35,16 @@ for (const pkg of workspacePackages()) {
     target: "node22",
     packages: "external",
     legalComments: "none",
-    // Authors of plugins step through core, and a bundle has no comments.
-    sourcemap: pkg.folder === "packages/core",
+    sourcemap: true,
     metafile: true,
     logLevel: "warning",
     plugins: [bundled(), page],
   });
+  // The source maps are already written, so these edits must not move code to another line or column.
   for (const file of Object.keys(metafile.outputs)) {
     if (!file.endsWith(".js")) continue;
     const path = join(folder, file);
     writeFileSync(path, withAsciiDocstrings(withClassNames(readFileSync(path, "utf8"))));
-  }
-  for (const [file, { inputs }] of Object.entries(metafile.outputs)) {
-    // Plugins cannot use the internal entry point.
-    const isUnmapped = file === "dist/internal.js" || Object.keys(inputs).every((source) => UNMAPPED.test(source));
-    if (isUnmapped && `${file}.map` in metafile.outputs) removeSourceMap(join(folder, file));
   }
 }
 
@@ -60,21 +52,16 @@ await buildSqliteThread();
 
 /**
  * esbuild writes `var A = class _A` for a class that refers to itself, and errors would show that name. Its option
- * `keepNames` would also name each closure when it is created, which slows calls down.
+ * `keepNames` would also name each closure when it is created, which slows calls down. A space takes the place of the `_`.
  */
 function withClassNames(code: string): string {
   const names = [...code.matchAll(/^var (\w+) = class _\1 /gm)].map(([, name]) => name);
-  return names.length === 0 ? code : code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), "$1");
+  return names.length === 0 ? code : code.replaceAll(new RegExp(`\\b_(${names.join("|")})\\b`, "g"), " $1");
 }
 
 /** esbuild escapes strings, but not comments. With one `…` in a file, V8 keeps two bytes for each of its characters. */
 function withAsciiDocstrings(code: string): string {
   return code.replaceAll(/^ *\/?\*.*….*$/gm, (line) => line.replaceAll("…", "..."));
-}
-
-function removeSourceMap(file: string): void {
-  rmSync(`${file}.map`);
-  writeFileSync(file, readFileSync(file, "utf8").replace(/^\/\/# sourceMappingURL=.*\n/m, ""));
 }
 
 /** Makes esbuild include the few packages of `BUNDLED`. All others stay external. */

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { inject } from "vitest";
 import { entryPoints, type WorkspacePackage, workspacePackages } from "../../scripts/lib/workspace.ts";
@@ -35,4 +36,11 @@ export function specifiersOf(packages: readonly WorkspacePackage[]): string[] {
 export function filesIn({ tarball }: PackedPackage): string[] {
   const lines = execFileSync("tar", ["-tzf", tarball], { encoding: "utf8" }).trim().split("\n");
   return lines.map((line) => line.replace(/^package\//, ""));
+}
+
+/** Unpacks a package into a new folder, which is removed after the tests. @returns the folder with its manifest */
+export function unpacked({ tarball }: PackedPackage): string {
+  const folder = mkdtempSync(join(inject("home"), "unpacked-"));
+  execFileSync("tar", ["-xzf", tarball, "-C", folder]);
+  return join(folder, "package");
 }

@@ -77,8 +77,8 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
 });
 
 describe("the size of an adapter", () => {
-  it.each([["kubernetes", 1_610_000]] as const)(
-    "of %s, including its dependencies, has not grown by a fifth since it was %i bytes",
+  it.each([["kubernetes", 1_369_000]] as const)(
+    "of %s, including its dependencies but not our source maps, has not grown by a fifth since it was %i bytes",
     async (name, recorded) => {
       const pkg = PACKED.find(({ shortName }) => shortName === name) as (typeof PACKED)[number];
       await using consumer = await Consumer.installing([pkg]);
@@ -87,7 +87,9 @@ describe("the size of an adapter", () => {
       const paths = files.map((entry) => join(entry.parentPath, entry.name));
       // Without the compiler's types of the test project, and without npm's own file.
       const theirs = paths.filter((path) => !/node_modules\/(@types|undici-types|\.package-lock\.json)/.test(path));
-      const bytes = theirs.reduce((sum, path) => sum + statSync(path).size, 0);
+      // Our source maps are as large as the sources with their comments, and a program does not load them.
+      const code = theirs.filter((path) => !/@rollcall\/.+\.js\.map$/.test(path));
+      const bytes = code.reduce((sum, path) => sum + statSync(path).size, 0);
       expect(bytes).toBeGreaterThan(0);
       console.log(`${name} with its dependencies: ${bytes} bytes`);
       expect(bytes, "If this is intended, record the new size").toBeLessThan(1.2 * recorded);
@@ -112,6 +114,8 @@ describe("a program of two nodes", () => {
 function isBuilt(folder: string, path: string): boolean {
   // What `npm create @rollcall/discovery` copies.
   if (/^(template|lookup-only|with-backend)\//.test(path)) return folder === "packages/create-discovery";
+  // The guides, which guides.test.ts checks.
+  if (path.startsWith("docs/")) return folder === "packages/cluster";
   // Files for Grafana and Prometheus.
   if (/^(grafana|prometheus)\//.test(path)) return folder === "packages/management";
   // scripts/bundle.ts writes shared code into chunks with a hash in their names.

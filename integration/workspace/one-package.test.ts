@@ -7,9 +7,11 @@ import { Fixture } from "./fixture.ts";
 
 it("one package has the code of all packages, which import each other by relative paths", () => {
   const entry = (file: string) => ({ types: `./dist/${file}.d.ts`, default: `./dist/${file}.js` });
+  const source = 'import "@rollcall/cli";';
   using fixture = new Fixture({
     "packages/core/package.json": JSON.stringify({ name: "@rollcall/core", exports: { ".": entry("index") } }),
     "packages/core/dist/index.js": 'export const mark = Symbol.for("@rollcall/core.Error");',
+    "packages/core/dist/index.js.map": JSON.stringify({ sources: ["../src/index.ts"], sourcesContent: [source] }),
     "packages/core/dist/.tsbuildinfo": "{}",
     "packages/core/THIRD-PARTY-LICENSES": "MIT",
     "packages/cli/package.json": JSON.stringify({
@@ -27,6 +29,7 @@ it("one package has the code of all packages, which import each other by relativ
   expect(read("cli/deep/a.js")).toBe("import '../../core/index.js';\nawait import(\"../parts/index.js\");");
   expect(read("cli/index.d.ts")).toBe('export type A = import("../core/index.js").A;');
   expect(read("core/index.js")).toContain('"@rollcall/core.Error"');
+  expect(JSON.parse(read("core/index.js.map"))).toEqual({ sources: ["src/index.ts"], sourcesContent: [source] });
   expect(read("core/THIRD-PARTY-LICENSES")).toBe("MIT");
   expect(JSON.parse(read("package.json"))).toEqual({ type: "module", version: "1.2.3" });
   for (const file of ["old.js", "core/.tsbuildinfo"]) expect(existsSync(join(fixture.root, "dist", file))).toBe(false);

@@ -1,5 +1,5 @@
 /** Programs that packages contain as strings, so that they need no file and survive bundlers. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { REPOSITORY } from "./workspace.ts";
@@ -46,6 +46,8 @@ export async function buildSqliteThread(): Promise<void> {
   const [{ text = "" } = {}] = outputFiles;
   const module = `export const threadText = () => ${JSON.stringify(text)};\n`;
   write(join(REPOSITORY, "adapters/sqlite/dist/thread/text.js"), module);
+  // This source map describes the module that was replaced.
+  rmSync(join(REPOSITORY, "adapters/sqlite/dist/thread/text.js.map"), { force: true });
   write(join(REPOSITORY, ".cache/sqlite-thread.js"), text);
 }
 

@@ -15,11 +15,12 @@ export function composePackage(root: string, packages: readonly WorkspacePackage
   const entries = entryFiles(packages);
   for (const { folder, shortName } of packages) {
     const built = join(root, folder, "dist");
-    for (const path of globSync("**/*.{js,cjs,d.ts,d.cts}", { cwd: built })) {
+    for (const path of globSync("**/*.{js,cjs,js.map,d.ts,d.cts}", { cwd: built })) {
       const file = posix.join(shortName, path.replaceAll("\\", "/"));
       const target = join(destination, file);
       mkdirSync(dirname(target), { recursive: true });
-      writeFileSync(target, withRelativeImports(readFileSync(join(built, path), "utf8"), file, entries));
+      const text = readFileSync(join(built, path), "utf8");
+      writeFileSync(target, file.endsWith(".map") ? withSourcesInside(text) : withRelativeImports(text, file, entries));
     }
     const licences = join(root, folder, "THIRD-PARTY-LICENSES");
     if (existsSync(licences)) copyFileSync(licences, join(destination, shortName, "THIRD-PARTY-LICENSES"));
@@ -42,6 +43,12 @@ function withRelativeImports(code: string, file: string, entries: ReadonlyMap<st
     const path = posix.relative(posix.dirname(file), file.endsWith(".cjs") ? entry.replace(/\.js$/, ".cjs") : entry);
     return `${quote}${path.startsWith(".") ? path : `./${path}`}${quote}`;
   });
+}
+
+/** Moves the sources of a map into the folder of their package, so that a stack trace says `dist/core/src/…`. */
+function withSourcesInside(text: string): string {
+  const map = JSON.parse(text) as { readonly sources: readonly string[] };
+  return JSON.stringify({ ...map, sources: map.sources.map((source) => source.replace(/^\.\.\//, "")) });
 }
 
 function entryFiles(packages: readonly WorkspacePackage[]): ReadonlyMap<string, string> {
