@@ -1,4 +1,5 @@
-/** The part of `npm run build` after `tsc -b`: bundles, CommonJS twins and commands, unless they are up to date. */
+/** The part of `npm run build` after `tsc -b`: bundles, CommonJS twins, commands and guides, unless they are up to date. */
+import { guideFiles, PACKED_GUIDES, packGuides } from "./guides/guides.ts";
 import { linkCommands } from "./lib/link-commands.ts";
 import { unlessUpToDate } from "./lib/up-to-date.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
@@ -17,8 +18,16 @@ const FILES = {
   record: ".cache/build.sha256",
 };
 
+/** A step of its own, so that a change of a page does not bundle the code again. */
+const GUIDES = {
+  inputs: [...guideFiles(REPOSITORY).keys(), "{packages,adapters}/*/package.json", "scripts/guides/*"],
+  outputs: [`${PACKED_GUIDES}/**`],
+  record: ".cache/guides.sha256",
+};
+
 await unlessUpToDate(REPOSITORY, FILES, async () => {
   await import("./bundle.ts");
   await import("./commonjs.ts");
   linkCommands();
 });
+await unlessUpToDate(REPOSITORY, GUIDES, async () => packGuides(REPOSITORY));

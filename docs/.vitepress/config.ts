@@ -1,5 +1,6 @@
 import { defineConfig } from "vitepress";
-import { adapterNames } from "../../scripts/lib/workspace.ts";
+import { writeLlmsText } from "../../scripts/guides/llms.ts";
+import { adapterNames, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { breakLongNames, linkAdapters, linkDocstrings, markTextTables, showBraces, showIndentedCode } from "./markdown";
 import { sidebar } from "./sidebar";
 
@@ -34,6 +35,7 @@ export default defineConfig({
     }
     if (relativePath.startsWith("api/")) frontmatter.pageClass = "reference";
   },
+  buildEnd: ({ outDir }) => writeLlmsText(REPOSITORY, outDir),
   themeConfig: {
     search: { provider: "local" },
     outline: [2, 3],

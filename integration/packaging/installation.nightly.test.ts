@@ -44,6 +44,16 @@ describe("npm install of this repository's Git URL", () => {
     expect((await run(folder, process.execPath, ["cluster.mts"])).stdout).toBe("2 up\nHello, you\n");
   });
 
+  it("gives the guides, and source maps that name the package of a source", async () => {
+    expect(existsSync(join(folder, "node_modules/rollcall/dist/docs/README.md"))).toBe(true);
+    write(
+      "fails.mjs",
+      'import { staticDiscovery } from "rollcall/static"; try { staticDiscovery(1); } catch (e) { console.log(e.stack); }',
+    );
+    const { stdout } = await run(folder, process.execPath, ["--enable-source-maps", "fails.mjs"]);
+    expect(stdout).toMatch(/rollcall\/dist\/static\/src\/index\.ts:\d+/);
+  });
+
   it("gives every published package as a part of that one, with types", async () => {
     const parts = workspacePackages()
       .filter((pkg) => pkg.manifest.private !== true && pkg.manifest.exports?.["."] !== undefined)

@@ -1,6 +1,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { withPointer } from "../guides/pointer.ts";
 import { sharingVersion, withRanges } from "./version-ranges.ts";
 import { readJson, SCOPE, type WorkspacePackage, workspacePackages } from "./workspace.ts";
 
@@ -14,7 +15,8 @@ interface References {
 }
 
 /**
- * The files that list packages or their versions, and differ from what the manifests of the packages say.
+ * The files that list packages or their versions, and differ from what the manifests of the packages say. Also the
+ * READMEs of packages that do not point to the guides.
  *
  * @returns their new contents, by path
  */
@@ -43,6 +45,10 @@ export function outdatedFiles(root: string): Map<string, string> {
     const file = `${folder}/tsconfig.json`;
     const own = (readJson<References>(join(root, file)).references ?? []).filter(({ path }) => path.startsWith("src/"));
     derive(file, { references: [...references(folder, siblings), ...own] });
+    const readme = `${folder}/README.md`;
+    if (!existsSync(join(root, readme))) continue;
+    const text = readFileSync(join(root, readme), "utf8");
+    if (withPointer(text) !== text) outdated.set(readme, withPointer(text));
   }
 
   // The root is also a package, which has the code of all others.

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 export interface Manifest {
   readonly name: string;
   readonly version: string;
+  readonly description?: string;
   readonly private?: boolean;
   readonly rollcall?: { readonly schemes: readonly string[] };
   readonly bin?: Readonly<Record<string, string>>;
@@ -67,7 +68,8 @@ export const OTHER_PROJECTS = ["docs", "integration/toolchains"] as const;
 export function filesOf(root: string, pattern: string): string[] {
   return globSync(pattern, {
     cwd: root,
-    exclude: (path) => /(^|[\\/])(node_modules|dist|docs[\\/](adapters|api)|\.cache|\.git)$/.test(path),
+    exclude: (path) =>
+      /(^|[\\/])(node_modules|dist|docs[\\/](adapters|api)|packages[\\/]cluster[\\/]docs|\.cache|\.git)$/.test(path),
   })
     .map((path) => path.replaceAll("\\", "/"))
     .sort();
