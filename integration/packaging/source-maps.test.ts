@@ -11,7 +11,7 @@ const WITHOUT_MAP = /^(packages\/demo\/dist\/rooms\/page\/|adapters\/sqlite\/dis
 /** The build writes the management page into this module, so its source is not the file of the repository. */
 const GENERATED = "packages/management/src/page/text.ts";
 /** Words that the compilers keep. esbuild turns some regular expressions into `new RegExp`. */
-const WORDS = /\bthrow |\bnew (?!RegExp)[A-Z]|\bthis\.#/g;
+const WORDS = /\bthrow |\bnew (?!RegExp)[A-Z]|\bthis\.#|(?<=\w\.)[a-z]\w*(?=\()/g;
 
 describe.each(PACKED)("the source maps of $manifest.name", (pkg) => {
   const folder = unpacked(pkg);
@@ -40,7 +40,7 @@ describe.each(PACKED)("the source maps of $manifest.name", (pkg) => {
     }
   });
 
-  it("lead from each throw, new and private field to the same word in the source", () => {
+  it("lead from each throw, new, private field and method call to the same word in the source", () => {
     const wrong = modules.flatMap((file) => misplacedWords(read(file), readJson(join(folder, `${file}.map`)), file));
     expect(wrong).toEqual([]);
   });
