@@ -67,7 +67,9 @@ function healthyView(instances: readonly Instance[]): string {
 
 /** What the configuration files of a page say. Without a signal, these platforms send SIGTERM. */
 function configurationOf({ page, grace }: Layout) {
-  const files = [...read(page).matchAll(/^```(?:yaml|json|toml|hcl|ini)\n([\s\S]*?)^```/gm)].join("\n");
+  const files = [
+    ...read(page).matchAll(/^```(?:yaml|json|toml|hcl|ini|ts\n\/\/ \.railway\/.*)\n([\s\S]*?)^```/gm),
+  ].join("\n");
   return {
     check: /\/(live|ready)\b/.exec(files)?.[0] ?? "/ready",
     signal: (/SIG[A-Z]+/.exec(files)?.[0] ?? "SIGTERM") as NodeJS.Signals,

@@ -142,7 +142,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
     name: "Railway",
     page: "hosting#Railway",
     rules: ["route"],
-    grace: /"drainingSeconds": (\d+)/,
+    grace: /drainingSeconds: (\d+)/,
     async instance(place, n) {
       if (n === 1) await place.redis(await place.host({ private: "fd12:1:2::6379/64" }));
       const own = `fd12:1:2::${n}`;
