@@ -21,9 +21,23 @@ spec:
       serviceAccountName: orders
       # The same as graceMs of gracefulShutdown in the program.
       terminationGracePeriodSeconds: 30
+      # With the container's securityContext, this meets the Pod Security Standard "restricted".
+      securityContext:
+        runAsNonRoot: true
+        # The user "node" of the official images of Node.js.
+        runAsUser: 1000
+        runAsGroup: 1000
+        # Lets that user read mounted secrets, and write to disks.
+        fsGroup: 1000
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: orders
           image: registry.example/orders:1.0.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
           env:
             # settings.node.host: where the others reach this node.
             - name: POD_IP

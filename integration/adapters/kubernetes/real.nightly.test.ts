@@ -2,6 +2,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { kubernetesDiscovery } from "@rollcall/kubernetes";
 import { describe, expect, it, vi } from "vitest";
+import { parse } from "yaml";
 import { folder, kubeconfigFile } from "../../../adapters/kubernetes/test/support/kubeconfig-file.ts";
 import { PODS, pod, running, SLICES, slice } from "../../../adapters/kubernetes/test/support/objects.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
@@ -141,6 +142,26 @@ describe.skipIf(!programs)("with a real API server", { concurrent: true }, () =>
       ].sort(),
     );
   });
+
+  // The server accepts the Deployment in any case, and refuses only its pods. No controller runs, so the test creates the pod.
+  it.for(["deployment", "statefulset"])(
+    'the Pod Security Standard "restricted" admits the pod of %s.yaml',
+    async (name) => {
+      const { writer } = await start();
+      const labels = { "pod-security.kubernetes.io/enforce": "restricted" };
+      await writer.send("POST", "api/v1/namespaces", { metadata: { name: `restricted-${name}`, labels } });
+      const namespace = `api/v1/namespaces/restricted-${name}`;
+      await writer.send("POST", `${namespace}/serviceaccounts`, { metadata: { name: "orders" } });
+      const manifest = await readFile(new URL(`../../../docs/kubernetes/${name}.yaml`, import.meta.url), "utf8");
+      const { metadata, spec } = parse(manifest).spec.template;
+      const create = (changes: object) =>
+        writer.send("POST", `${namespace}/pods`, { metadata: { ...metadata, name }, spec: { ...spec, ...changes } });
+
+      await expect(create({ securityContext: {} })).rejects.toThrow("violates PodSecurity");
+      // The kubelet refuses `runAsNonRoot` for an image whose user is root or a name, unless the pod has a number.
+      expect(await create({})).toMatchObject({ spec: { securityContext: { runAsUser: 1000 } } });
+    },
+  );
 
   it.skipIf(!kubectl)("the Role of the documentation is sufficient", async ({ onTestFinished }) => {
     const { adminToken, ca, port, namespace, server } = await start();
