@@ -5,7 +5,7 @@ set -euo pipefail
 
 packages=(
   # Programs that tests start. `.ci/run` installs the other ones.
-  iproute2 nftables procps python3-venv systemd
+  curl iproute2 nftables procps python3-venv systemd
   # Files and libraries for the servers, which tests unpack without their dependencies.
   libgssapi-krb5-2 libpcre2-8-0 libxslt1.1 netbase tzdata
   # For the caches of the workflows.

@@ -1,11 +1,16 @@
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { createRequire } from "node:module";
+import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { parse } from "yaml";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
+import { Child } from "../harness/processes/child.ts";
+import { which } from "../harness/servers/run.ts";
 
 const read = (path: string) => readFileSync(join(REPOSITORY, "docs", path), "utf8");
 const UNIT = read("systemd/orders.service");
@@ -16,13 +21,50 @@ const hasSystemd = spawnSync(SYSTEMD, ["--version"]).status === 0;
 function verify(unit: string): string {
   const folder = temporaryFolder("unit", onTestFinished);
   const file = join(folder, "orders.service");
-  writeFileSync(file, unit.replace("/usr/bin/node", process.execPath).replace("/usr/bin/curl", process.execPath));
+  writeFileSync(file, unit.replace("/usr/bin/node", process.execPath));
   return spawnSync(SYSTEMD, ["verify", file], { encoding: "utf8" }).stderr;
 }
 
 it.skipIf(!hasSystemd)("systemd accepts the unit of the documentation", () => {
   expect(verify(UNIT.replace("KillMode=mixed", "KillMode=mixd"))).toContain("Failed to parse kill mode");
   expect(verify(UNIT)).toBe("");
+});
+
+// If the main process exits during `ExecStartPost`, systemd restarts it only after that command has ended. See
+// `service_sigchld_event` in systemd's src/core/service.c. A shell reads the line as systemd does, with `MAINPID` set.
+describe.skipIf(!which("curl"))("the unit's ExecStartPost", () => {
+  /** Runs the command for a node whose `/ready` responds with 503 first, and then with the given status. */
+  async function startPost(laterStatus: number) {
+    const statuses = [503];
+    const management = createServer((_, response) => response.writeHead(statuses.shift() ?? laterStatus).end());
+    onTestFinished(() => void management.close());
+    await once(management.listen(0, "127.0.0.1"), "listening");
+    const { port } = management.address() as AddressInfo;
+    const line = /^ExecStartPost=(.+)$/m.exec(UNIT)?.[1]?.replace(":7733/", `:${port}/`);
+    const node = new Child(["sleep", "600"], { onEnd: onTestFinished });
+    const env = { MAINPID: `${node.pid}`, no_proxy: "127.0.0.1" };
+    const command = new Child(["sh", "-c", `exec ${line}`], { env, isGroup: true, onEnd: onTestFinished });
+    await once(management, "request");
+    return { node, exit: () => command.waitFor("it exits", () => command.exit) };
+  }
+
+  it("succeeds when the node has become ready", async () => {
+    const { exit } = await startPost(200);
+    expect(await exit()).toMatchObject({ code: 0 });
+  });
+
+  it("fails at once if the node exits before it is ready", async () => {
+    const { node, exit } = await startPost(503);
+    await node.kill();
+    expect(await exit()).toMatchObject({ code: 1 });
+  });
+});
+
+// Only `always` and `unless-stopped` apply when Docker itself starts:
+// https://docs.docker.com/engine/containers/start-containers-automatically/
+it("Docker starts the containers of the Compose file again after a reboot", () => {
+  const compose = parse(/^```yaml\n([\s\S]*?)^```/m.exec(read("deploy/docker.md"))?.[1] ?? "");
+  expect(["always", "unless-stopped"]).toContain(compose.services.orders.restart);
 });
 
 it("the page on systemd and PM2 shows the settings of the files", () => {
