@@ -1,14 +1,16 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { requireSameVersion } from "@rollcall/core/internal";
-import { type Registry, register } from "prom-client";
+import { register } from "prom-client";
+import type { MetricsRegistry } from "./metrics-registry.js";
 import { RegisteredMetrics } from "./registered-metrics.js";
 
 export interface MetricsOptions {
   /**
-   * The registry of the application. Its own metrics are then part of the answer, and those of the node are part of
-   * what the application serves itself. Default: the default registry of `prom-client`.
+   * The registry of the application, of `prom-client` or of `@prometheus-io/client`. The application's metrics are then
+   * part of the response, and the node's metrics are part of what the application serves itself. Default: the default
+   * registry of `prom-client`, even if the application uses the other package.
    */
-  readonly registry?: Registry | undefined;
+  readonly registry?: MetricsRegistry | undefined;
 }
 
 /** The metrics of a node, for Prometheus. */
@@ -19,11 +21,11 @@ export interface ClusterMetrics {
   text(): Promise<string>;
 }
 
-const REGISTERED = new WeakMap<Registry, RegisteredMetrics>();
+const REGISTERED = new WeakMap<MetricsRegistry, RegisteredMetrics>();
 
 /**
- * Adds the metrics of a node to a registry of `prom-client`, until the system ends. Several nodes of one process, and
- * several calls for one node, can share a registry.
+ * Adds the metrics of a node to a registry of `prom-client` or `@prometheus-io/client`, until the system ends. Several
+ * nodes of one process, and several calls for one node, can share a registry.
  *
  * Labels name actor classes, methods, types of entities, singletons with alarms, stores and jobs. They name no other
  * actors, leases or topics. Beyond 200 methods, or 100 classes, types or stores, the rest counts as `other`. A node

@@ -1,11 +1,11 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { endOf } from "@rollcall/cluster/internal";
 import { queueMicrotask } from "@rollcall/core/internal";
-import type { Registry } from "prom-client";
 import { type CallRecorder, recordCalls } from "../calls/index.js";
 import { ACTOR_METRICS } from "./actor-metrics.js";
 import type { Labels, MetricDefinition, Reading } from "./definition.js";
 import { EventLoopDelay } from "./event-loop-delay.js";
+import type { MetricsRegistry } from "./metrics-registry.js";
 import { NODE_METRICS } from "./node-metrics.js";
 import { STORAGE_METRICS } from "./storage-metrics.js";
 import { TRAFFIC_METRICS } from "./traffic-metrics.js";
@@ -35,7 +35,7 @@ type ReadSource = readonly [Source["labels"], Reading];
 
 /** The metrics of all systems of this process that use one registry. */
 export class RegisteredMetrics {
-  readonly #registry: Registry;
+  readonly #registry: MetricsRegistry;
   readonly #sources = new Map<string, Source>();
   readonly #metrics = METRICS.map((definition) => new SystemMetric(definition, () => this.#read()));
   /** The only system in the scrape that is beginning, if there is one. */
@@ -43,7 +43,7 @@ export class RegisteredMetrics {
   /** Shared by all metrics of one scrape. */
   #readings: readonly ReadSource[] | undefined;
 
-  constructor(registry: Registry) {
+  constructor(registry: MetricsRegistry) {
     this.#registry = registry;
   }
 
@@ -83,7 +83,7 @@ export class RegisteredMetrics {
   #register(): void {
     for (const metric of this.#metrics) {
       const isMissing = this.#registry.getSingleMetric(metric.definition.name) === undefined;
-      if (isMissing) this.#registry.registerMetric(metric as never);
+      if (isMissing) this.#registry.registerMetric(metric);
     }
   }
 

@@ -1,8 +1,9 @@
+import * as successor from "@prometheus-io/client";
 import { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { collectDefaultMetrics, Gauge, Registry } from "prom-client";
-import { afterEach, describe, expect, it } from "vitest";
-import { clusterMetrics } from "../../src/metrics/index.js";
+import { afterEach, describe, expect, expectTypeOf, it } from "vitest";
+import { clusterMetrics, type MetricsOptions } from "../../src/metrics/index.js";
 import { parseMetrics } from "./support/parse-metrics.js";
 
 class Greeter extends DistributedActor.with("greet", "fail") {
@@ -127,12 +128,31 @@ describe("clusterMetrics", () => {
   it("writes counters as OpenMetrics asks for if the registry uses that format", async () => {
     const registry = new Registry<typeof Registry.OPENMETRICS_CONTENT_TYPE>();
     registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
-    const metrics = clusterMetrics(await start(), { registry: registry as never });
+    const metrics = clusterMetrics(await start(), { registry });
     for (let scrape = 0; scrape < 2; scrape++) {
       const text = await metrics.text();
       expect(text).toContain("# TYPE rollcall_sent_bytes counter\nrollcall_sent_bytes_total{");
       expect(text.endsWith("# EOF\n")).toBe(true);
     }
+  });
+
+  it("adds the same metrics to a registry of @prometheus-io/client as to one of prom-client", async () => {
+    const [system, other] = [await start(), await start("other")];
+    const registry = new successor.Registry();
+    new successor.Gauge({ name: "orders_open", help: "Open orders.", registers: [registry] }).set(7);
+    const metrics = clusterMetrics(system, { registry });
+    clusterMetrics(other, { registry });
+
+    const expected = parseMetrics(await clusterMetrics(system, { registry: new Registry() }).text());
+    const samples = parseMetrics(await metrics.text());
+    expect([...samples.keys()]).toEqual(["orders_open", ...expected.keys()]);
+    expect(samples.get("rollcall_members")).toEqual(expected.get("rollcall_members"));
+    expect(metrics.contentType).toBe(successor.prometheusContentType);
+    expect(parseMetrics(await registry.metrics()).get("rollcall_node_up")).toHaveLength(2);
+  });
+
+  it("lets a program use the registry in its options as one of prom-client", () => {
+    expectTypeOf<MetricsOptions["registry"]>().toExtend<Registry | undefined>();
   });
 
   it("keeps names of classes as text", async () => {
