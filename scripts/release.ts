@@ -10,8 +10,8 @@ npm run release -- pack --repository URL --archives FOLDER
 npm run release -- publish --registry URL --archives FOLDER [--remote NAME]
 
   version            turns the changesets into versions and changelogs, which you then commit
-  first              logs in to npm if necessary, builds, packs and publishes. It is for packages that npm does not have
-                     yet, and needs a terminal, in which npm asks for the second factor
+  first              logs in to npm if necessary, checks that the scope is yours, builds, packs and publishes. It is for
+                     packages that npm does not have yet, and needs a terminal, in which npm asks for the second factor
   pack               writes an archive of each built package
   publish            publishes the archives whose versions are missing in the registry, and pushes a tag for each
                      version. It needs no installed modules. If it fails, run it again: it does the rest

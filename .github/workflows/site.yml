@@ -13,7 +13,8 @@ concurrency: site
 
 jobs:
   build:
-    if: github.ref == 'refs/heads/main'
+    # Pages can be turned on only after the first push, so that push deploys nothing.
+    if: github.ref == 'refs/heads/main' && (github.event.repository.has_pages || github.event_name == 'workflow_dispatch')
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

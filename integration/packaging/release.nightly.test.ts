@@ -27,8 +27,20 @@ const configured = createServer((request, response) => {
   response.writeHead(404).end();
 });
 const misdirected: string[] = [];
-/** Stands in front of Verdaccio, and refuses to publish beyond a quota, as npm does (npm/cli #9313). */
+/**
+ * Stands in front of Verdaccio, and adds what npm does: it refuses to publish beyond a quota (npm/cli #9313), lists the
+ * members of an organisation (libnpmorg), and responds with 404 if the scope has no organisation (npm/cli #1637).
+ */
 const limiter = createServer((request, response) => {
+  const asksForMembers = request.url === "/-/org/rollcall/user";
+  if (members === undefined && (asksForMembers || request.method === "PUT")) {
+    request.resume().on("end", () => response.writeHead(404).end('{"error":"Scope not found"}'));
+    return;
+  }
+  if (asksForMembers) {
+    response.end(JSON.stringify(members));
+    return;
+  }
   if (request.method === "PUT" && quota-- <= 0) {
     request.resume().on("end", () => response.writeHead(429).end('{"error":"rate limited exceeded"}'));
     return;
@@ -41,6 +53,8 @@ const limiter = createServer((request, response) => {
   );
 });
 let quota = 0;
+/** The roles in the organisation, by user. It is undefined while there is no organisation. */
+let members: Record<string, string> | undefined;
 const limitedUrl = () => `http://127.0.0.1:${(limiter.address() as AddressInfo).port}`;
 let verdaccio: Verdaccio;
 let scratch: ScratchRepository;
@@ -69,6 +83,7 @@ async function logIn(user: string): Promise<void> {
 
 const pack = () => scratch.release("pack", "--repository", ADDRESS, "--archives", scratch.archives);
 const publish = () => scratch.publish(verdaccio.url);
+const publishFirst = () => scratch.release("first", "--registry", limitedUrl(), "--repository", ADDRESS);
 const read = (file: string) => readFileSync(join(scratch.folder, file), "utf8");
 
 /** Notes the commit of the packages that are new in the registry. */
@@ -95,13 +110,27 @@ it("the first release keeps the versions of the manifests, and has its changeset
   await expect(pack()).rejects.toThrow("Commit or remove these changes first");
 });
 
+it("the command for the first release publishes nothing if the scope belongs to another account", async () => {
+  await scratch.commit();
+  members = { stranger: "owner" };
+  await expect(publishFirst()).rejects.toThrow("The scope @rollcall does not belong to maintainer");
+});
+
+it("the command for the first release does not advise waiting if the scope has no organisation", async () => {
+  await scratch.commit();
+  members = undefined;
+  const failure = await publishFirst().catch(String);
+  expect(failure).toMatch(/E404 is not a rate limit.+the organisation rollcall exists/s);
+  expect(failure).not.toContain("Wait");
+});
+
 it("the command for the first release stops at E429, and then continues with the refused package", async () => {
+  members = { maintainer: "owner" };
   const commit = await scratch.commit();
   for (const published of [1, 2]) {
     quota = 1;
-    const first = scratch.release("first", "--registry", limitedUrl(), "--repository", ADDRESS);
-    await expect(first).rejects.toThrow(
-      new RegExp(`code E429.+ ${PACKAGES.length - published} of \\d+ packages are left`, "s"),
+    await expect(publishFirst()).rejects.toThrow(
+      new RegExp(`code E429.+ ${PACKAGES.length - published} of \\d+ packages are left.+Wait`, "s"),
     );
     await notePublished(commit);
     expect(commits.size).toBe(published);
@@ -123,7 +152,7 @@ it("nothing is published if an archive is missing or is of another package", asy
 
 it("a publish stops at the first package that the registry refuses", async () => {
   const commit = await scratch.git("rev-parse", "HEAD");
-  await expect(publish()).rejects.toThrow("E403");
+  await expect(publish()).rejects.toThrow("E403 is not a rate limit");
   await notePublished(commit);
   expect(commits.has("@rollcall/core")).toBe(true);
   expect([REFUSED, "@rollcall/entities", "@rollcall/create-discovery"].filter((name) => commits.has(name))).toEqual([]);

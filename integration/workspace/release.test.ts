@@ -1,8 +1,12 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type Manifest, type WorkspacePackage, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { parse } from "yaml";
+import { type Manifest, REPOSITORY, type WorkspacePackage, workspacePackages } from "../../scripts/lib/workspace.ts";
 import { withAbsoluteLinks, withAbsolutePages } from "../../scripts/release/links.ts";
 import { NpmRegistry } from "../../scripts/release/npm-registry.ts";
 import { inPublishingOrder } from "../../scripts/release/order.ts";
@@ -88,5 +92,26 @@ describe("a release", () => {
 
   it("does not take a failure of the registry for a missing package", async () => {
     await expect((await registryWith([[503, {}]])).find(MANIFEST)).rejects.toThrow("responds with 503");
+  });
+});
+
+describe("the steps of the first release", () => {
+  const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
+
+  it("begin with the organisation on npm, because all package names depend on it", () => {
+    expect(/^1\. .+/m.exec(read("RELEASING.md"))?.[0]).toContain("create the organisation `rollcall`");
+  });
+
+  // GitHub offers the settings of Pages only after the first push, and `actions/configure-pages` fails without them.
+  it("do not run the workflow Site for a push to a repository without Pages", () => {
+    expect(parse(read(".github/workflows/site.yml")).jobs.build.if).toContain("github.event.repository.has_pages");
+  });
+
+  it("name each package once in the loop of npm trust, and nothing else", () => {
+    const loop = /^ *for .*\n.*npm trust[\s\S]*?done$/m.exec(read("RELEASING.md"))?.[0];
+    const script = `npm() { echo "$3"; }; sleep() { :; }\n${loop}`;
+    const named = execFileSync("sh", ["-c", script], { cwd: REPOSITORY, encoding: "utf8" }).trim().split("\n");
+    const names = workspacePackages().map(({ manifest }) => manifest.name);
+    expect(named.sort()).toEqual(names.sort());
   });
 });

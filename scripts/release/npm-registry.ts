@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -10,6 +10,20 @@ import { runIn } from "./commands.ts";
 const LISTED_WITHIN_MS = 900_000;
 const ASK_AGAIN_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 60_000;
+
+/** The organisation on npm that owns the scope. */
+export const ORGANISATION = SCOPE.slice(1, -1);
+
+/** npm has not published an archive, and has printed why. */
+export class PublishError extends Error {
+  /** npm's own code, such as `E429`. It is undefined if npm has logged none. */
+  readonly code: string | undefined;
+
+  constructor(code: string | undefined, options: ErrorOptions) {
+    super("npm publish has failed.", options);
+    this.code = code;
+  }
+}
 
 /** What a registry knows about a version. */
 interface Listed {
@@ -54,27 +68,57 @@ export class NpmRegistry {
 
   /** Lets the user log in, unless the session of the last login still holds. npm ends a session after two hours. */
   logIn(folder: string): void {
-    if (spawnSync("npm", ["whoami", ...this.#target], { cwd: folder }).status === 0) return;
-    runIn(folder, "npm", "login", ...this.#target);
+    if (this.#ask(folder, "whoami") === undefined) runIn(folder, "npm", "login", ...this.#target);
+  }
+
+  /**
+   * Checks that the user who has logged in is a member of the organisation. If the registry does not list the members,
+   * the check only warns, because not every registry has organisations, and not every token may read them.
+   *
+   * @throws Error if the user is not among the members
+   */
+  requireOwnScope(folder: string): void {
+    const user = this.#ask(folder, "whoami");
+    const members = this.#ask(folder, "org", "ls", ORGANISATION, "--json");
+    if (user === undefined || members === undefined) {
+      console.warn(`${this.#url} does not list the members of the organisation ${ORGANISATION}. It may not exist.`);
+    } else if (!Object.hasOwn(JSON.parse(members), user)) {
+      throw new Error(
+        `The scope @${ORGANISATION} does not belong to ${user}. Log in as a member of the organisation ${ORGANISATION}. ` +
+          "If that organisation is not yours, the packages need another scope.",
+      );
+    }
   }
 
   /**
    * Publishes an archive, with the credentials in the settings of npm.
    *
    * @param archive an absolute path
+   * @throws PublishError
    */
   publish(archive: string): void {
     // npm reads `.npmrc` in the folder in which it runs, so it must not run among files that another job has made.
     const empty = mkdtempSync(join(tmpdir(), "rollcall-publish-"));
     try {
-      runIn(empty, "npm", "publish", archive, "--ignore-scripts", ...this.#target);
-    } finally {
-      rmSync(empty, { recursive: true, force: true });
+      runIn(empty, "npm", "publish", archive, "--ignore-scripts", `--logs-dir=${empty}`, ...this.#target);
+    } catch (cause) {
+      // npm needs the terminal to ask for the second factor, so its code comes from its log. The folder stays, because
+      // npm has told the user to read that log.
+      const logs = readdirSync(empty).filter((file) => file.endsWith(".log"));
+      const log = logs.map((file) => readFileSync(join(empty, file), "utf8")).join("\n");
+      throw new PublishError(/^\d+ error code (\w+)$/m.exec(log)?.[1], { cause });
     }
+    rmSync(empty, { recursive: true, force: true });
+  }
+
+  /** @returns what a command of npm prints, or undefined if the command fails */
+  #ask(folder: string, ...args: string[]): string | undefined {
+    const { status, stdout } = spawnSync("npm", [...args, ...this.#target], { cwd: folder, encoding: "utf8" });
+    return status === 0 ? stdout.trim() : undefined;
   }
 
   /** A registry for the scope, as `npm run registry` sets one, would win over `--registry`. */
   get #target(): string[] {
-    return [`--registry=${this.#url}/`, `--${SCOPE.slice(0, -1)}:registry=${this.#url}/`];
+    return [`--registry=${this.#url}/`, `--@${ORGANISATION}:registry=${this.#url}/`];
   }
 }

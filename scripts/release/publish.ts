@@ -4,13 +4,10 @@ import { join } from "node:path";
 import { type WorkspacePackage, workspacePackages } from "../lib/workspace.ts";
 import { Archives } from "./archives.ts";
 import { git, runIn } from "./commands.ts";
-import { NpmRegistry } from "./npm-registry.ts";
+import { NpmRegistry, ORGANISATION, PublishError } from "./npm-registry.ts";
 import { inPublishingOrder, neededBy } from "./order.ts";
 import { pushTags, remoteTags, tagOf } from "./tags.ts";
 import { pendingChangesets } from "./version.ts";
-
-const RESUMING = `The same command continues with that package.
-After E429, wait before you run it again: npm limits how many packages an account publishes in a while.`;
 
 export interface PackOptions {
   /** The web address of the repository, without a final `/`. */
@@ -76,7 +73,8 @@ export async function publish(
       registry.publish(file);
     } catch (cause) {
       const left = `${missing.length - done} of ${packages.length} packages are left`;
-      throw new Error(`npm has not published ${pkg.manifest.name}, and ${left}. ${RESUMING}`, { cause });
+      const advice = adviceFor(cause instanceof PublishError ? cause.code : undefined);
+      throw new Error(`npm has not published ${pkg.manifest.name}, and ${left}.\n${advice}`, { cause });
     }
   }
   pushTags(root, remote, newTags);
@@ -90,7 +88,9 @@ export async function publishFirst(
 ): Promise<void> {
   // Refuse before the login and the build, which take time.
   releasedCommit(root);
-  new NpmRegistry(options.registry).logIn(root);
+  const registry = new NpmRegistry(options.registry);
+  registry.logIn(root);
+  registry.requireOwnScope(root);
   // Tests build beforehand: a build during the tests would change the files that they use.
   if (process.env.ROLLCALL_BUILT === undefined) runIn(root, "npm", "run", "--silent", "build");
   const archives = mkdtempSync(join(tmpdir(), "rollcall-archives-"));
@@ -100,6 +100,20 @@ export async function publishFirst(
   } finally {
     rmSync(archives, { recursive: true, force: true });
   }
+}
+
+/** @param code the code with which npm has refused a package */
+function adviceFor(code: string | undefined): string {
+  const resuming = "run the same command again. It continues with that package.";
+  if (code === "E429") return `npm limits how many packages an account publishes in a while. Wait, and ${resuming}`;
+  // npm responds with 404, too, if the account may not publish in a scope.
+  if (code === "E403" || code === "E404") {
+    return (
+      `${code} is not a rate limit. Check that the organisation ${ORGANISATION} exists, and that your account may publish ` +
+      `in it. A workflow has to be the trusted publisher of the package. Then ${resuming}`
+    );
+  }
+  return `Remove the cause that npm has printed, and ${resuming}`;
 }
 
 function publicPackages(root: string): WorkspacePackage[] {
