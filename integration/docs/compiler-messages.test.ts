@@ -53,3 +53,13 @@ it("the compiler says how the constructor of an entity gets a dependency", () =>
   expect(messages).toContain("the key comes first: constructor(key: string, db: Db)");
   expect(messages).not.toContain("not a public method");
 });
+
+it("a double or a wrapper of proxy that was written for concrete classes compiles", () => {
+  const messages = compile(`import type { ActorClass, Singletons } from "@rollcall/cluster/actors";
+    import { type Entities, type Workers, workers } from "@rollcall/entities";
+    const ofEntities: Pick<Entities, "proxy"> = { proxy: (type, actor) => entities(system).proxy(type, actor) };
+    const ofWorkers: Pick<Workers, "proxy"> = { proxy: (type, actor) => workers(system).proxy(type, actor) };
+    const ofSingletons: Pick<Singletons, "proxy"> = { proxy: (name, actor) => system.singleton.proxy(name, actor) };
+    const concrete = (actor: Parameters<Singletons["proxy"]>[1]): ActorClass => actor;`);
+  expect(messages).toBe("");
+});

@@ -4,7 +4,6 @@ import type { UniqueNode } from "@rollcall/membership";
 import {
   type ActorCell,
   type ActorClass,
-  type ActorContract,
   ActorError,
   ActorId,
   type ActorRuntimeContext,
@@ -16,7 +15,6 @@ import {
   type BatchWriter,
   type CallObserver,
   CHAIN_TOPIC,
-  contractTable,
   DeadLetters,
   type Delivery,
   type DrainingStreams,
@@ -26,6 +24,7 @@ import {
   isMisspeltEntity,
   LocalActors,
   LocalCalls,
+  methodTable,
   NodeCodec,
   OutgoingTotals,
   Peers,
@@ -197,8 +196,8 @@ export class ActorRuntime extends ActorServices {
   }
 
   /** Does not check whether the actor exists. @throws ActorError `INVALID_ACTOR` or `INVALID_ID` */
-  resolve(actor: ActorContract, id: string | { readonly node: UniqueNode; readonly name: string }): AnyActorRef {
-    const { className, shape } = contractTable(actor);
+  resolve(actor: ActorClass, id: string | { readonly node: UniqueNode; readonly name: string }): AnyActorRef {
+    const { className, shape } = methodTable(actor);
     const actorId = typeof id === "string" ? parseActorId(id, this.self.system, this.node.toNode) : checkedId(id);
     if (!isMisspeltEntity(actorId.name)) return this.refTo(actorId, shape, className);
     const advice = "Pass the result of String(reference) unchanged";

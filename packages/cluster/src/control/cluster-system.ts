@@ -155,11 +155,10 @@ export class ClusterSystem implements AsyncDisposable {
   /**
    * Returns a reference to an actor on any node. Does not check whether the actor exists.
    *
-   * @param actor the actor's class, or an abstract class that it extends
    * @param id the result of `String(reference)`, or a node with the name of the actor
    * @throws ActorError `INVALID_ACTOR` or `INVALID_ID`
    */
-  resolve<Class extends ActorContract>(
+  resolve<Class extends ActorClass>(
     actor: Class & Sound<Class>,
     id: ActorId | string | { readonly node: UniqueNode; readonly name: string },
   ): ActorRef<InstanceType<Class>, MethodHint> {

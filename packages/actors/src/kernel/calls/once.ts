@@ -32,7 +32,10 @@ export function onceOf(
   const { idempotencyKey, once } = options;
   if (idempotencyKey === undefined) return once;
   const given = args.slice(0, args.findLastIndex((arg) => arg !== undefined) + 1);
-  const call = method + canonical(toStored(caller.wire, given, caller.settings.maxDepth));
+  // Without `checkClass`, which would take a twin for an unregistered class. The call itself checks its arguments.
+  const { toRef, types } = caller.wire;
+  const call =
+    method + canonical(types.withoutTwins(() => toStored({ toRef, types }, given, caller.settings.maxDepth)));
   return { key: digest(JSON.stringify(idempotencyKey), 16), call: digest(call, 8) };
 }
 

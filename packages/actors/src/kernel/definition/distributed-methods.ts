@@ -41,7 +41,7 @@ const MARK = Symbol.for("@rollcall/cluster.distributed");
  *
  *     class Counter extends DistributedActor<"add"> { … }
  *
- * If the names and the methods do not match, `spawn` and `host` throw `INVALID_ACTOR`. TypeScript, esbuild and tsx
+ * If the names and the methods do not match, `spawn` and `resolve` throw `INVALID_ACTOR`. TypeScript, esbuild and tsx
  * support standard decorators. The type stripping of Node.js does not.
  */
 export function distributed(options: DistributedOptions = {}) {

@@ -132,6 +132,7 @@ export class WireTypes {
   /** The types whose classes define `instanceof` themselves, by the name of the class. */
   readonly #withTwins: ReadonlyMap<unknown, WireType>;
   #isEncoded = false;
+  #matchesTwins = true;
 
   constructor(given: readonly WireType[]) {
     const types = given.map(synchronous);
@@ -156,6 +157,17 @@ export class WireTypes {
     }
   }
 
+  /** @internal While `encode` runs, a type matches no twin of its class, as in earlier releases. */
+  withoutTwins<T>(encode: () => T): T {
+    const before = this.#matchesTwins;
+    this.#matchesTwins = false;
+    try {
+      return encode();
+    } finally {
+      this.#matchesTwins = before;
+    }
+  }
+
   /** The type registered for the object's class, or for its nearest superclass. */
   of(value: object): WireType | undefined {
     if (value instanceof Encoded) return value.type;
@@ -169,7 +181,7 @@ export class WireTypes {
 
   /** `instanceof` alone is not enough: the `ZodRealError` of zod 4 accepts every error. */
   #ofTwin(value: object, Class: unknown): WireType | undefined {
-    if (this.#withTwins.size === 0 || typeof Class !== "function") return undefined;
+    if (this.#withTwins.size === 0 || !this.#matchesTwins || typeof Class !== "function") return undefined;
     const type = this.#withTwins.get(Class.name);
     return type !== undefined && value instanceof type.class ? type : undefined;
   }

@@ -1,4 +1,4 @@
-import type { ActorContract, AnyActor, ArgumentsOf, Sound } from "../../kernel/index.js";
+import type { AnyActor, ArgumentsOf, Sound } from "../../kernel/index.js";
 import type { EntitySpec, EntityType, EntityTypeOptions } from "./entity-options.js";
 
 /** The arguments of an entity's constructor after the key. */
@@ -14,6 +14,9 @@ export type EntityClass<_Hint = "the key comes first: constructor(key: string, d
     key: string,
     ...args: never[]
   ) => AnyActor;
+
+/** Has the parameters of `EntityClass`. Otherwise the compiler would infer no types for a test double of `proxy`. */
+type EntityContract = abstract new (key: string, ...args: never[]) => AnyActor;
 
 /** An entity is an actor that exists once in the whole cluster for each key. */
 export interface Entities {
@@ -46,20 +49,20 @@ export interface Entities {
     actor: (Class & Sound<Class>) | EntitySpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
   ): EntityType<InstanceType<Class>>;
-  /** Lets this node call the entities of a type without hosting the type. */
-  proxy<Class extends EntityClass>(
+  /**
+   * Lets this node call the entities of a type without hosting the type.
+   *
+   * @param actor the hosted class, or an abstract class that it extends: see `ActorContract`
+   * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
+   */
+  proxy<Class extends EntityContract>(
     type: string,
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,
   ): EntityType<InstanceType<Class>>;
-  // The overload above stays for programs that implement this interface.
-  /**
-   * Lets this node call the entities of a type without hosting the type.
-   *
-   * @param actor the hosted class, or an abstract class that it extends
-   * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
-   */
-  proxy<Class extends ActorContract>(
+  // Programs that implement or wrap this method need its signature for concrete classes, as the last one.
+  /** Lets this node call the entities of a type without hosting the type. */
+  proxy<Class extends EntityClass>(
     type: string,
     actor: Class & Sound<Class>,
     options?: EntityTypeOptions,

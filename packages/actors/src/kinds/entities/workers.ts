@@ -1,4 +1,4 @@
-import type { ActorClass, ActorContract, AnyActor, Sound } from "../../kernel/index.js";
+import type { ActorClass, AnyActor, Sound } from "../../kernel/index.js";
 import type { FurtherArguments } from "./entities.js";
 import type { NodeEntities } from "./node-entities.js";
 import { limitsOf, type WorkerHooks, type WorkerSpec, type WorkerType } from "./worker-options.js";
@@ -12,6 +12,8 @@ export type WorkerClass<_Hint = "write run(signal), and let the constructor take
   key: string,
   ...args: never[]
 ) => AnyActor & Pick<WorkerHooks, "run">;
+
+type WorkerContract = abstract new (key: string, ...args: never[]) => AnyActor & Pick<WorkerHooks, "run">;
 
 /** Entities that run without being called. */
 export interface Workers {
@@ -35,16 +37,16 @@ export interface Workers {
     spec: WorkerSpec<Class & Sound<Class>>,
     ...args: FurtherArguments<Class>
   ): WorkerType<InstanceType<Class>>;
-  /** Adds, removes and calls workers that other nodes host. */
-  proxy<Class extends WorkerClass>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
-  // The overload above stays for programs that implement this interface.
   /**
    * Adds, removes and calls workers that other nodes host.
    *
-   * @param actor the hosted class, or an abstract class that it extends
+   * @param actor the hosted class, or an abstract class that it extends: see `ActorContract`
    * @throws ActorError `INVALID_ACTOR` or `INVALID_OPTION`
    */
-  proxy<Class extends ActorContract>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
+  proxy<Class extends WorkerContract>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
+  // Programs that implement or wrap this method need its signature for concrete classes, as the last one.
+  /** Adds, removes and calls workers that other nodes host. */
+  proxy<Class extends WorkerClass>(type: string, actor: Class & Sound<Class>): WorkerType<InstanceType<Class>>;
   /**
    * Stops hosting a type on this node, and resolves when the node's workers of that type have stopped. The other hosts
    * take over these workers.

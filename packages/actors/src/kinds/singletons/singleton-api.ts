@@ -98,9 +98,6 @@ export interface Singletons {
     actor: (Class & Sound<Class>) | SingletonOptions<Class & Sound<Class>>,
     ...args: ArgumentsOf<Class>
   ): ActorRef<InstanceType<Class>, MethodHint>;
-  /** Returns a reference to the instance without hosting it. Calls wait while there is no instance. */
-  proxy<Class extends ActorClass>(name: string, actor: Class & Sound<Class>): ActorRef<InstanceType<Class>, MethodHint>;
-  // The overload above stays for programs that implement this interface.
   /**
    * Returns a reference to the instance without hosting it. Calls wait while there is no instance.
    *
@@ -111,6 +108,9 @@ export interface Singletons {
     name: string,
     actor: Class & Sound<Class>,
   ): ActorRef<InstanceType<Class>, MethodHint>;
+  // Programs that implement or wrap this method need its signature for concrete classes, as the last one.
+  /** Returns a reference to the instance without hosting it. Calls wait while there is no instance. */
+  proxy<Class extends ActorClass>(name: string, actor: Class & Sound<Class>): ActorRef<InstanceType<Class>, MethodHint>;
 }
 
 /** An entry of `explain().actors.singletons`. */

@@ -29,6 +29,11 @@ describe("actor classes", () => {
 
   it.each([
     ["marks a method that is missing in with(…)", Confused, /Confused marks bye as distributed, but does not name it/],
+    [
+      "names a method that does not exist",
+      class Forgetful extends (DistributedActor.with("greet") as new () => DistributedActor<never>) {},
+      /Forgetful says that greet is distributed, but has no method of that name/,
+    ],
     ["has no distributed methods", class Mute extends DistributedActor {}, /Mute has no distributed methods/],
     [
       "has a method with a reserved name",
@@ -100,13 +105,6 @@ describe("actor classes", () => {
       }
       // @ts-expect-error: it does not
       expect(() => system.spawn(Map)).toThrow("Map");
-    }));
-
-  it("a class that names a method that does not exist cannot be spawned", () =>
-    alone((_simulation, system) => {
-      class Forgetful extends (DistributedActor.with("greet") as new () => DistributedActor<never>) {}
-      const message = expect.stringMatching(/Forgetful says that greet is distributed, but has no method of that name/);
-      expect(() => system.spawn(Forgetful)).toThrow(expect.objectContaining({ code: "INVALID_ACTOR", message }));
     }));
 
   it("the compiler checks the distributed methods of a class", () => {

@@ -133,6 +133,17 @@ describe("the error of a schema of zod 4", () => {
     expect(other).toMatchObject({ code: "NO_FUNDS" });
   });
 
+  it("counts as the same argument of a repeated call as before it was registered", async () => {
+    const error = z.number().safeParse("x").error as ZodError;
+    await using world = await diagnosedWorld("two nodes", { types: [typeFor(ZodError)] });
+    const once = withOptions(world.refs.entity, { idempotencyKey: "first" });
+    const script = world.script(() => "done");
+    const unregistered = Object.assign(new Error(error.message), { name: error.name });
+    for (const value of [unregistered, error])
+      expect(await world.clock.settle(Reflect.apply(once.run, once, [script, value]))).toBe("done");
+    expect(world.logged).toEqual([]);
+  });
+
   it.each([[[]], [[errorType(ZodError)]]])(
     "is told to use wireType, which alone restores it (types %#)",
     async (types) => {
