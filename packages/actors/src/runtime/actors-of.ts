@@ -55,7 +55,10 @@ export interface ActorSystem {
 export function actorsOf(system: ActorSystem): ActorRuntime {
   if (typeof (system as ActorSystem | undefined)?.actors !== "function") {
     const given = system instanceof Promise ? "a Promise: use `await ClusterSystem.start(…)`" : describeValue(system);
-    throw new ActorError("INVALID_OPTION", `The system has to be a ClusterSystem, and is ${given}.`);
+    const inActors =
+      " An actor calls an entity with this.context.entity(Class, key). For other uses, pass the system to its constructor.";
+    const message = `The system has to be a ClusterSystem, and is ${given}.${system === undefined ? inActors : ""}`;
+    throw new ActorError("INVALID_OPTION", message);
   }
   return system.actors(createActorRuntime);
 }

@@ -116,7 +116,7 @@ describe.each(Object.entries(KINDS))("a stored %s", (_, host) => {
     await using world = loggingWorld();
     await world.clock.settle(host(await world.start(), { actor, store: true }).add());
     expect(world.warnings).toMatchObject(
-      Array(count).fill({ message: expect.stringContaining("Rename it to onStop") }),
+      Array(count).fill({ message: expect.stringContaining("Move its code into onStop") }),
     );
   });
 });

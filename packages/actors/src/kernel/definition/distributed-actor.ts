@@ -66,7 +66,9 @@ export abstract class DistributedActor<Methods extends string = never> {
   protected get context(): KeyedActorContext {
     const context = this[CONTEXT];
     if (context !== undefined) return context;
-    const message = `${this.constructor.name} has no context. It is available from onStart on, in spawned actors.`;
+    const when = "It is available from onStart on, in an actor that spawn or host has created";
+    const inTests = "In a test, do not use new: host the class in a SimulatedCluster of @rollcall/testkit";
+    const message = `${this.constructor.name} has no context. ${when}. ${inTests}.`;
     throw new ActorError("INVALID_ACTOR", message);
   }
 

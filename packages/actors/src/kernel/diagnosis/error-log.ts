@@ -4,6 +4,7 @@ import type { WireTypes } from "../definition/wire-types.js";
 import { isActorError, Refusal } from "../errors/actor-error.js";
 import { entityOf, titleOf } from "../errors/actor-title.js";
 import { framesOf } from "../errors/caller-stack.js";
+import { registrableName, registrationOf } from "../errors/error-registration.js";
 import { isExpectedError } from "./expected-error.js";
 
 /** The classes with which JavaScript and Node.js report a bug. By name, because Jest runs programs in another realm. */
@@ -89,7 +90,7 @@ export class ErrorLog {
     };
     if (isBug) this.#node.logger.error(details, "a method of an actor threw an unexpected error");
     else if (isActorError(err) || error.name === "AbortError") this.#node.logger.info(details, THREW);
-    else this.#node.logger.warn(details, `${THREW}. If that is intended, give the error the field expected: true`);
+    else this.#node.logger.warn(details, `${THREW}. If that is intended, ${cureFor(error)}`);
   }
 
   /** @returns the number of errors of this kind that were left out since its last line; undefined if no line is due */
@@ -105,4 +106,12 @@ export class ErrorLog {
     if (this.#kinds.size > MAX_KINDS) this.#kinds.delete(this.#kinds.keys().next().value as string);
     return last?.repeated ?? 0;
   }
+}
+
+/** The field alone would end the warning, and hide that `instanceof` works only on the node of the actor. */
+function cureFor(error: object): string {
+  const field = "give the error the field expected: true";
+  const name = error instanceof Error ? registrableName(error) : undefined;
+  if (name === undefined) return field;
+  return `${field}. Callers on other nodes catch a REMOTE_ERROR and no ${name}, unless you add ${registrationOf(error, name)} to settings.actors.types`;
 }

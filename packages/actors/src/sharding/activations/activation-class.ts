@@ -68,7 +68,7 @@ function warnOfForeignHook(actor: ActorClass, logger: Logger): (owner: object) =
     isDone = true;
     logger.warn(
       { class: actor.name },
-      "onDeactivate is no hook, so Rollcall never calls it. Rename it to onStop. Write what has to survive a crash with this.context.storage.set() in the method that changes it",
+      "onDeactivate is no hook, so Rollcall never calls it. Move its code into onStop. Write what has to survive a crash with this.context.storage.set() in the method that changes it",
     );
   };
 }

@@ -41,7 +41,10 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   readonly #rules: ListRules;
 
   constructor(name: string, access: SectionAccess, rules: ListRules) {
-    if (typeof name !== "string" || name.length > MAX_NAME || name.startsWith(RESERVED)) {
+    // In Durable Objects, `list({ prefix })` searches the values.
+    if (typeof name !== "string")
+      throw invalid("The name of a list", name, "a string. To search the stored values, filter storage.names()");
+    if (name.length > MAX_NAME || name.startsWith(RESERVED)) {
       throw invalid(
         "The name of a list",
         name,

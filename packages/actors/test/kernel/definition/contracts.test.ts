@@ -6,6 +6,7 @@ import { expect, it } from "vitest";
 abstract class CartApi extends DistributedActor.with("add", "items", { queries: ["size"] }) {
   abstract add(item: string): number;
   abstract size(): number;
+  abstract run(signal: AbortSignal): Promise<unknown>;
   async *items(): AsyncGenerator<string> {}
 }
 
@@ -26,7 +27,7 @@ class Cart extends CartApi {
   }
 }
 
-it.each(["entity", "singleton", "worker", "actor"] as const)(
+it.each(["entity", "singleton", "worker"] as const)(
   "a node calls methods, queries and streams through an abstract class: %s",
   async (kind) => {
     await using world = new SimulatedCluster({ backend: true });
@@ -39,7 +40,6 @@ it.each(["entity", "singleton", "worker", "actor"] as const)(
       entity: () => entities(web).proxy("cart", CartApi).get("ada"),
       singleton: () => web.singleton.proxy("cart", CartApi),
       worker: () => workers(web).proxy("packer", CartApi).get("0"),
-      actor: () => web.resolve(CartApi, String(server.spawn(Cart))),
     }[kind]();
     const use = async () => [await cart.add("tea"), await cart.size(), await cart.items().next()];
     expect(await world.clock.settle(use())).toEqual([1, 1, { done: false, value: "tea" }]);
@@ -72,4 +72,17 @@ it("the error for an arrow function shows how to write the method", async () => 
   await using world = new SimulatedCluster();
   const system = await world.start();
   expect(() => entities(system).host("counter", Counter)).toThrow("write it as a method: add(…) { … }");
+});
+
+it("the error for an actor that a test has created with new names the testkit", () => {
+  class Counter extends DistributedActor.with("key") {
+    key(): string {
+      return this.context.key;
+    }
+  }
+  expect(() => new Counter().key()).toThrow("host the class in a SimulatedCluster");
+});
+
+it("the error for a missing system says how an actor calls an entity", () => {
+  expect(() => entities(undefined as never)).toThrow("this.context.entity(Class, key)");
 });

@@ -105,3 +105,10 @@ describe("between two nodes", () => {
     expect(await sent(long)).toEqual(Array(5).fill(`Error: ${"x".repeat(2_000)}`));
   });
 });
+
+it("the warning for an error of the program's own class says that other nodes do not catch that class", async () => {
+  class OutOfStock extends Error {}
+  await using world = await diagnosedWorld("one node");
+  await world.failure(world.call(world.refs.entity, () => Promise.reject(new OutOfStock())));
+  expect(world.logged).toMatchObject([{ message: expect.stringMatching(/expected: true.* errorType\(OutOfStock\)/) }]);
+});

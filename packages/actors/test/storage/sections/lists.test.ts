@@ -221,6 +221,7 @@ describe("a list", () => {
 
   it.each<[Script, RegExp]>([
     [(storage) => storage.list(7 as never), /name of a list is 7/],
+    [(storage) => storage.list({ prefix: "a" } as never), /filter storage\.names\(\)/],
     [(storage) => storage.list("log").slice("5" as never), /index of slice/],
     [(storage) => storage.list("log").entries({ from: Number.NaN }), /position from is NaN/],
     [(storage) => storage.list("log").trim(-1), /number of entries to keep/],
