@@ -1,31 +1,69 @@
+/**
+ * Decides whether this node offers to own shards of one type. A *host* is a node that hosts the type.
+ *
+ * Placements choose the owners among the hosts that make an offer. A host that has never been ready, or cannot use its
+ * store, should make none. But if every troubled host withdrew, an outage of the store would leave no host at all. So a
+ * node withdraws for such trouble only if another host can do better, and returns when it has been well for a while.
+ *
+ * The code has these words for a host that takes no keys:
+ *
+ * - A host is *resting* when it has withdrawn its offer for a while and keeps its seat (its identity in the placement),
+ *   so that it can get the same keys back. Either the host has an *illness* (its event loop is starved, or it cannot
+ *   reach its store), or the program has a {@link ProgramFault} there.
+ * - A host is *cordoned* when it cannot use its store: it has an illness, or another database than the other hosts. It
+ *   drops its stored instances at once, and serves no calls of the type, not even until its shards have moved. A
+ *   cordoned host is resting, or it is `unfit` if waiting will not help. A host that rests for a `ProgramFault` is not
+ *   cordoned.
+ * - *Aside* is a synonym of cordoned in identifiers and on the wire. `standAside` covers both causes.
+ *   `StoreAgreement.isAside` covers only the other database. `StoreSession.aside`, and with it `isCordoned` of a
+ *   `TypeStorage` or a `ShardGroup`, covers only an illness.
+ * - A shard, not a host, is *vacated* when its cordoned host has advertised that no code of the program can run in the
+ *   shard any more. The next owner then needs no grant from that host (`VacatedShards`). `vacate` of a lock is
+ *   something else: it stops the actors of a shard because another cluster has asked for the lock.
+ *
+ * This file only decides. `host.ts` passes the events in and publishes the result, `host-tags.ts` has the gossiped
+ * tags, and `readiness-gate.ts` reports the readiness checks of the program.
+ */
 import type { Illness, Vitals } from "../../storage/index.js";
 
 /** How long a node may lack a store that other hosts reach before it rests, in milliseconds. */
 const LACK_MS = 10_000;
-/** Times without the store add up unless they are this far apart, in milliseconds. */
+/** Periods without the store add up towards `LACK_MS`, unless they are this far apart. In milliseconds. */
 const FORGET_MS = 30_000;
-/** How long a node has to be well before its rest ends, in milliseconds. */
+/**
+ * How long a resting node has to be well before it offers to own shards again, in milliseconds. `again` applies after a
+ * relapse (see `RELAPSE_MS`), and `first` otherwise.
+ */
 const WELL_MS = { first: 5_000, again: 60_000 };
-/** A rest that begins within this time of the last one takes longer, in milliseconds. */
+/**
+ * A rest that begins within this time after the end of the last rest is a relapse, and lasts longer. In milliseconds.
+ */
 const RELAPSE_MS = 600_000;
 /**
- * A node that starves within this time after it has got a starved member's keys keeps them, in milliseconds. The
- * blocking batch may have come with the keys, and would otherwise move on for ever.
+ * For this long after a node has got the keys of a starved member, the node keeps its keys even if it starves too. In
+ * milliseconds. The work that blocks the event loop may have come with the keys, and would otherwise move from node to
+ * node for ever.
  */
 const FOLLOWS_MS = 20_000;
 
-/** A singleton could not start on this host, or a job has failed on a host of this version. */
+/**
+ * A failure of the program for which a host rests. `start`: a singleton could not start on this host. `version`: a job
+ * has failed on a host that runs the same version of the program.
+ */
 export type ProgramFault = "start" | "version";
 export type RestReason = Illness | ProgramFault;
 
 /**
- * | state    | gets keys                               | its seat     |
- * |----------|-----------------------------------------|--------------|
- * | unproven | only if no ready or resting host exists |              |
- * | ready    | yes                                     | is taken     |
- * | resting  | no. It ends if no other host can serve  | is kept      |
- * | unfit    | no. The process has to be replaced      | is handed on |
- * | leaving  | no                                      | is handed on |
+ * The state of this node as a host of one type. A node is *unproven* until its readiness checks have passed once. A
+ * *seat* is the identity of a host in the placement: a node that inherits the seat gets the same keys.
+ *
+ * | state    | gets keys                                     | its seat     |
+ * |----------|-----------------------------------------------|--------------|
+ * | unproven | only if no ready or resting host exists       |              |
+ * | ready    | yes                                           | is taken     |
+ * | resting  | no. The rest ends if no other host can serve  | is kept      |
+ * | unfit    | no. The process has to be replaced            | is handed on |
+ * | leaving  | no                                            | is handed on |
  */
 export type HostState =
   | { readonly kind: "unproven" | "ready" | "unfit" | "leaving" }
@@ -37,7 +75,10 @@ export class HostMachine {
   fault: ProgramFault | undefined;
   hasMismatch = false;
   isLeaving = false;
-  /** How long an unproven node waits for the last proven host to be replaced, in milliseconds. */
+  /**
+   * How long a node whose readiness checks have never passed waits before it runs the type anyway, after the last ready
+   * or resting host has gone. A healthy replacement may arrive meanwhile. In milliseconds.
+   */
   patienceMs = 0;
   #isDraining = false;
   #illness: Illness | undefined;
@@ -48,7 +89,10 @@ export class HostMachine {
   #keepsUntil = -Infinity;
   #recoveredAt = -Infinity;
   #isRelapse = false;
-  /** When this node noticed that the last proven host had gone. Infinite while there is one. */
+  /**
+   * When this node noticed that the last ready or resting host had gone. `patienceMs` counts from then. Infinite while
+   * there is such a host.
+   */
   #aloneSince = -Infinity;
 
   get state(): HostState {
@@ -59,7 +103,7 @@ export class HostMachine {
     return { kind: this.checks === "passed" ? "ready" : "unproven" };
   }
 
-  /** Whether the node cannot use its store, and other hosts have its keys. */
+  /** Whether this node cannot use its store, and so leaves the keys of the type to other hosts. */
   get isCordoned(): boolean {
     return this.hasMismatch || this.#illness !== undefined;
   }
@@ -72,7 +116,11 @@ export class HostMachine {
     this.#isDraining = hasSuccessor && this.checks === "passed";
   }
 
-  /** Begins, continues or ends a rest. */
+  /**
+   * Takes a report on the health of the store and the event loop, and begins, continues or ends a rest accordingly.
+   *
+   * @returns why the node leaves its keys to other hosts. Undefined if the node has no illness
+   */
   examine(vitals: Vitals, now: number): Illness | undefined {
     this.#note(vitals, now);
     if (this.#illness === undefined) {
@@ -88,7 +136,7 @@ export class HostMachine {
   }
 
   /**
-   * From when the node offers to own shards, if nothing changes.
+   * Returns the time from which this node offers to own shards, if nothing changes. Infinite if it makes no offer.
    *
    * @param hasProvenHost whether a ready or resting host could run the type. Undefined while the hosts are unknown
    * @param mayOwn whether this node may own shards already
@@ -96,7 +144,8 @@ export class HostMachine {
   offersFrom(hasProvenHost: boolean | undefined, mayOwn: boolean, now: number): number {
     const { kind } = this.state;
     if (kind !== "unproven") return kind === "ready" ? now : Infinity;
-    // A program can add its checks late. The shards should then move only once it is clear that they have to.
+    // Keep the offer while the outcome is open. A program can add its readiness checks after the node has got shards,
+    // and those shards should move only once it is clear that they have to.
     if (mayOwn && (hasProvenHost === undefined || this.checks === "pending")) return now;
     if (hasProvenHost === undefined) return Infinity;
     // Without a proven host, the node runs the type: a check may call an entity, and the first nodes of a cluster
@@ -123,10 +172,10 @@ export class HostMachine {
 
   #restsUntil({ isCalm, relief, worksSince }: Vitals): number {
     if (relief === "none") return -Infinity;
-    // An overloaded cluster cannot do without a node for long.
+    // End the rest of a starved node early if the other hosts are overloaded too, because they need its help.
     const isNeeded = relief === "strained" && this.#illness === "starved";
     const wellMs = this.#isRelapse && !isNeeded ? WELL_MS.again : WELL_MS.first;
-    // A starved host is better than one without the store.
+    // If all other hosts lack the store, return even while starved: a starved host is better than one without a store.
     if (relief === "cut off") return worksSince + wellMs;
     if (!isCalm) return Infinity;
     return Math.max(worksSince, this.#starvedAt) + wellMs;

@@ -4,13 +4,16 @@ import type { Illness, StorageHost, Vitals } from "../../storage/index.js";
 import { HostMachine, type ProgramFault, type RestReason } from "./host-machine.js";
 import { provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
-/** How often a host looks at the other hosts while it waits to return. In milliseconds. */
+/** How often a host that holds its offer back checks whether it may offer to own shards now, in milliseconds. */
 const POLL_MS = 500;
 
 export interface HostOptions {
   /** The key under which the hosts of the type are advertised. */
   readonly hostsKey: string;
-  /** Advertises the offer, and then calls `onOffered`. Returns a function that withdraws the offer. */
+  /**
+   * Tells the members that this node offers to own shards of the type, and then calls `onOffered`. Returns a function
+   * that withdraws the offer.
+   */
   readonly offer: (onOffered: () => void) => () => void;
   /** Whether the type could run on one of these hosts. Default: on any host. */
   readonly accepts?: (nodeIds: readonly string[]) => boolean;
@@ -60,7 +63,10 @@ export class Host implements StorageHost {
     return this.#machine.fault;
   }
 
-  /** See {@link HostMachine.patienceMs}. */
+  /**
+   * Sets how long this node, while its readiness checks have never passed, waits for a healthy host before it runs the
+   * type itself. See {@link HostMachine.patienceMs}.
+   */
   canWait(ms: number): void {
     this.#machine.patienceMs = ms;
   }
@@ -91,7 +97,7 @@ export class Host implements StorageHost {
     return this.#machine.checks === "passed" && this.#services.advertised(UNPROVEN_KEY).has(nodeId);
   }
 
-  /** See {@link HostMachine.drain}. */
+  /** Stops offering to own shards ahead of a shutdown, if another host stays. See {@link HostMachine.drain}. */
   drain(hasSuccessor: boolean): void {
     this.#machine.drain(hasSuccessor);
     this.#review();
@@ -104,7 +110,10 @@ export class Host implements StorageHost {
     this.#review();
   }
 
-  /** The listeners of a tag can cause another review, which follows when this one has ended. */
+  /**
+   * Publishes the present state of the host. Publishing a tag calls its listeners, which can ask for another review.
+   * That review runs after the current one has ended.
+   */
   #review(): void {
     if (this.#reviews++ > 0) return;
     try {
@@ -114,7 +123,10 @@ export class Host implements StorageHost {
     }
   }
 
-  /** The tags of the rest and of the offer overlap, so that no member takes this host for gone in between. */
+  /**
+   * Advertises or withdraws the offer to own shards, and the tag that says why this host rests. The new tag is set
+   * before the old tag is removed, so that no member takes this host for gone in between.
+   */
   #publish(): void {
     const now = this.#services.node.clock.now();
     this.#machine.checks = this.#services.shared.readinessGate.result;

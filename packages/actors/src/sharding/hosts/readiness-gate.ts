@@ -3,7 +3,7 @@ import { queueMicrotask } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
 import { DRAINING_KEY, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 
-/** Takes the results of one set of checks. */
+/** The handle through which one set of the program's readiness checks reports each result to the `ReadinessGate`. */
 export interface ReadinessChecks {
   failed(names: readonly string[]): void;
   passed(): void;
@@ -16,20 +16,26 @@ declare module "../../kernel/index.js" {
   }
 }
 
-/** Tells the hosts of a node whether the readiness checks of its program have passed once. Until then it is *unproven*. */
+/**
+ * Tells the hosted types of a node whether the readiness checks of the program have passed once. Until then the node is
+ * *unproven*, and gets keys only if no better host exists.
+ */
 export class ReadinessGate {
-  /** Whether this node knows what the members advertise. */
+  /** Whether this node has caught up with the tags of the members, and so can tell which other hosts exist. */
   knowsHosts = false;
   readonly #services: ActorServices;
-  /** The sets of checks that have not passed, with the names of the checks that failed last. */
+  /** The sets of readiness checks that have never passed, each with the names of its checks that failed last. */
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
-  /** The same for the sets that fail after they have passed. They are only reported. */
+  /**
+   * The sets of readiness checks that have passed once and fail now, each with the names of its failed checks.
+   * `explain()` reports them, but they do not make the node unproven again.
+   */
   readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
   readonly #listeners = new Set<() => void>();
   #endings: readonly (() => void)[] = [];
   #isReviewDue = false;
 
-  /** For other packages, which do not see `services.shared`. */
+  /** Returns the readiness gate of a node. For other packages, which do not see `services.shared`. */
   static of(services: ActorServices): ReadinessGate {
     return services.shared.readinessGate;
   }
@@ -47,12 +53,15 @@ export class ReadinessGate {
     return this.failedChecks.length > 0 ? "failed" : "pending";
   }
 
-  /** Empty until the checks have a first result. */
+  /** The names of the failed readiness checks that keep this node unproven. Empty until the checks have a result. */
   get failedChecks(): readonly string[] {
     return [...new Set([...this.#open.values()].flat())];
   }
 
-  /** Marks this node as unproven until the checks have passed. */
+  /**
+   * Registers a set of readiness checks, and returns the handle for their results. The node is unproven until they
+   * pass.
+   */
   begin(): ReadinessChecks {
     const checks: ReadinessChecks = {
       failed: (names) => {

@@ -30,9 +30,14 @@ export class HostDirectory {
   plan: { has(shard: number): boolean; nodeOf(shard: number): UniqueNode | undefined } | undefined;
   /** Sorted by address. */
   nodes: readonly PlacedNode[] = [];
-  /** Ids of the hosts that rest. They are not among {@link nodes}, but keep their seats. */
+  /**
+   * Ids of the resting hosts, which take no keys for a while. They are not among {@link nodes}, but keep their seats.
+   */
   resting: ReadonlySet<string> = new Set();
-  /** Ids of the resting hosts that serve no calls, not even until their shards have moved. */
+  /**
+   * Ids of the resting hosts that are cordoned: they cannot use their store, and so serve no calls, not even until
+   * their shards have moved. `sharding/hosts/host-machine.ts` defines both words.
+   */
   cordoned: ReadonlySet<string> = new Set();
   readonly vacated: VacatedShards;
   readonly #services: ActorServices;
@@ -235,7 +240,7 @@ export class HostDirectory {
   #review(): void {
     const resting = restingHosts(this.#services, hostsKey(this.#type));
     this.resting = new Set(resting.keys());
-    // Only an older release rests for its checks, and serves calls meanwhile.
+    // Leave out a host that rests for its readiness checks. Only an older release does that, and it still serves calls.
     this.cordoned = new Set([...resting.keys()].filter((nodeId) => resting.get(nodeId) !== "checks"));
     this.#reviewKeepers();
     const { members } = this.#services.node;

@@ -84,7 +84,7 @@ export class Seating {
   /** Where a node would sit if it joined these hosts. */
   preview(hosts: readonly Host[], joiner: Host): PlacedNode {
     const kept = [...this.#seated].find(([{ member }]) => member.node.id === joiner.member.node.id)?.[1];
-    // After a rest, a host takes no keys back from a later version, which may have migrated their records.
+    // A host that returns from resting takes no keys back from a later version, which may have migrated their records.
     const isLater = (host: Host) =>
       host.seatTag !== "spare" && differInVersion(host, joiner) && byAge(joiner, host) < 0;
     const seatTag = kept === undefined || hosts.some(isLater) ? joiner.seatTag : kept;

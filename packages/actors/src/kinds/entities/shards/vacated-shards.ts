@@ -3,10 +3,12 @@ import { hostsKey, type Shard, type ShardGroup } from "../../../sharding/index.j
 import { fromBits, toBits } from "./shard-set.js";
 
 /**
- * Lets the next owners of stored shards start without the grants of a resting host, which may need many seconds for them.
+ * Lets the next owners of stored shards start without the grants of a cordoned host (one that is starved or cannot
+ * reach its store), which may need many seconds to send them.
  *
- * When the host has dropped its instances, it advertises the shards in which no code of the program can run any more. It
- * loads nothing while it rests. If the tag is out of date, the lock in the store still admits only one node.
+ * When the host has dropped its instances, it advertises its *vacated* shards: those in which no code of the program
+ * can run any more. It loads nothing while it is cordoned. If the tag is out of date, the lock in the store still
+ * admits only one node.
  */
 export class VacatedShards {
   readonly #services: ActorServices;
@@ -30,7 +32,10 @@ export class VacatedShards {
     return vacated !== undefined && shards.every((shard) => vacated.has(shard));
   }
 
-  /** Must be called when this node has begun or ceased to leave its keys to other hosts. */
+  /**
+   * Advertises the vacated shards of this node, or withdraws them. Must be called when this node has become cordoned,
+   * or has ceased to be.
+   */
   review(group: ShardGroup): void {
     if (!group.isCordoned) {
       if (this.#withdraw === undefined) return;

@@ -45,7 +45,10 @@ export class WorkerPlan {
   readonly #texts = new Map<number, string>();
   #seated: { readonly nodes: readonly EntityNode[]; readonly bySeat: ReadonlyMap<number, EntityNode> } | undefined;
   readonly #all: () => readonly WorkerPlan[];
-  /** The hosts that have rested while a spare waits. A worker that moved back there would soon move again. */
+  /**
+   * Ids of the hosts that have been resting (taking no keys) at some time while a spare waits, as in a deploy. A worker
+   * that moved back to such a host would soon move again.
+   */
   #rested: ReadonlySet<string> = new Set();
   #seats: ReadonlySet<number> = new Set();
   #settlesAt = Infinity;
