@@ -1,45 +1,62 @@
-/** Messages between nodes about one shard. `generation` is the highest generation that the sender knows. */
+/**
+ * The messages with which nodes decide who runs a shard. In both, `generation` is the highest generation (a counter of
+ * the shard's owners and states) that the sender knows.
+ */
 export type OwnershipMessage = ClaimMessage | GrantMessage;
 
-/** Asks the receiver to confirm that it runs no instance. */
+/**
+ * A request for a shard: the sender wants to run it, and asks the receiver to confirm that it does not run the shard.
+ */
 export interface ClaimMessage {
   readonly kind: "claim";
   readonly claim: number;
   readonly generation: number;
   readonly active: boolean;
-  /** Digest of the members that the sender knows. */
+  /** Digest of the members that the sender knows. The receiver grants the claim only if it knows the same members. */
   readonly view: string;
-  /** Set if the message is about several shards. */
+  /** The numbers of all claimed shards, if one message claims several. */
   readonly slots?: readonly number[] | undefined;
 }
 
-/** Confirms that the sender runs no instance. */
+/** The response to a claim: the sender confirms that it does not run the shard, so the claimant may. */
 export interface GrantMessage {
   readonly kind: "grant";
   readonly claim: number;
   readonly generation: number;
-  /** Generation of the state that the sender holds for the next instance, if any. */
+  /**
+   * Generation of the passivated state that the sender holds for the shard, if any. The claimant fetches the newest.
+   */
   readonly holds: number | undefined;
-  /** Number of states that have left the sender. */
+  /**
+   * How often the sender has passed a state of this shard to another node. From a change, the claimant can tell that a
+   * state has moved while it collected the grants.
+   */
   readonly moves: number;
-  /** What the next fence has to exceed, if the sender knows that. Since protocol 1.7. */
+  /**
+   * The number that the next owner's fence (fencing token) has to exceed, if the sender knows it. Since protocol 1.7.
+   */
   readonly floor?: number | undefined;
-  /** Set if the message is about several shards. */
+  /** The numbers of all granted shards, if one message grants several. */
   readonly slots?: readonly number[] | undefined;
 }
 
 /** A node's request for a shard, and the grants so far. With a grant, a member confirms that it runs no instance. */
 export interface Claim {
   readonly number: number;
-  /** Members that have received the claim since the last retry. */
+  /** Members to which the claim was sent since the last retry. They are not asked again before the next retry. */
   readonly asked: Set<string>;
   /** Members that granted the claim, with the generation of the state that each one holds. */
   readonly granted: Map<string, number | undefined>;
-  /** Number of states that had left this node when the claim began. */
+  /** How often this node had passed a state of the shard on when the claim began. A change restarts the claim. */
   readonly ownMoves: number;
-  /** Whether the claim tells the other members that the generation is above the floor of fences. */
+  /**
+   * Whether this node knew the floor (the number that fences have to exceed) when the claim began. The claim then
+   * carries a generation that has reached the floor, and can lead to a fence.
+   */
   readonly hasFloor: boolean;
-  /** Whether a state may have moved between two grants. */
+  /**
+   * Whether the shard's state may have moved between two grants, so that no grant names it. The claim then restarts.
+   */
   isUncertain: boolean;
   /** The node that the state of the last instance is being fetched from. */
   pullingFrom: string | undefined;

@@ -1,6 +1,9 @@
 import type { FenceFloor } from "../../kernel/index.js";
 
-/** Generations that a member can have used for one instance without telling the others, at most. */
+/**
+ * The most generations that a member can have used up for one shard without telling the others. The next owner skips
+ * this many for each member that has gone, so that its fence is still higher.
+ */
 const UNREPORTED_PER_MEMBER = 8;
 
 export interface GenerationsContext {
@@ -9,7 +12,9 @@ export interface GenerationsContext {
 }
 
 /**
- * Counts the owners and states of one shard. The generation of an owner is its fence if it exceeds a *floor*.
+ * Produces the fences (fencing tokens) of one shard. The *generation* is a counter that grows with each new owner and
+ * each handed-over state. The generation of an owner is its fence if it exceeds a *floor*: a number that covers the
+ * fences of earlier owners, which this node may never have heard of.
  *
  * The registry gives a floor. A floor stays valid until a member goes down without leaving, because the hosts tell each
  * other all later generations. So a new node can take the floor from another host while the registry is unavailable.
@@ -18,9 +23,12 @@ export class Generations {
   /** The highest generation that this node knows. */
   highest = 0;
   readonly #context: GenerationsContext;
-  /** How much the generation may have grown on members that are gone. */
+  /** How much the generation may have grown unnoticed, on members that are gone. The next owner skips this many. */
   #unreported = 0;
-  /** The highest floor that this node has had, and the number of downs at that time. */
+  /**
+   * The highest floor for fences that this node has had. `#lastFloorAt` is the number of members that had gone down by
+   * then: the floor is valid only while that number stays the same.
+   */
   #lastFloor = 0;
   #lastFloorAt: number | undefined;
 
@@ -34,7 +42,10 @@ export class Generations {
     return own ?? this.#validFloor();
   }
 
-  /** What a fence of another node has to exceed. Undefined if this node could not become the owner with a fence. */
+  /**
+   * The number that the fence of another node has to exceed, which this node sends with its grant. Undefined if this
+   * node has no valid floor itself.
+   */
   floorForOthers(): number | undefined {
     this.floor();
     const floor = this.#validFloor();
@@ -67,14 +78,14 @@ export class Generations {
     this.#lastFloorAt = this.#context.downs?.();
   }
 
-  /** @returns whether there is a floor */
+  /** Raises the generation to the floor that fences have to exceed. @returns whether a floor is known */
   raiseToFloor(): boolean {
     const floor = this.floor();
     if (typeof floor === "number") this.highest = Math.max(this.highest, floor);
     return typeof floor === "number";
   }
 
-  /** The generation of a new owner. */
+  /** Takes the generation for a new owner of the shard, above all that departed members may have used. */
   forOwner(): number {
     this.highest += this.#unreported + 1;
     this.#unreported = 0;

@@ -5,14 +5,18 @@ import { viewOf } from "./one-owner.js";
 import type { OwnershipProtocol } from "./ownership-protocol.js";
 
 export interface Grantors {
-  /** All other members that are not down, and their digest. */
+  /** Ids of all other members that are not down. `view` is a digest of these members and this node. */
   readonly living: ReadonlySet<string>;
   readonly view: string;
   /** The members that have to grant a claim of this node. */
   readonly others: ReadonlySet<string>;
 }
 
-/** @param claimants the members that have claimed a shard while they were joining here */
+/**
+ * Lists the members whose grants this node needs before it starts a shard.
+ *
+ * @param claimants the members that have claimed a shard while this node saw them as joining
+ */
 export function grantorsOf(
   node: ActorRuntimeContext,
   protocol: OwnershipProtocol,
@@ -32,9 +36,9 @@ export function grantorsOf(
   return { living, others, view: viewOf(node.self.id, living) };
 }
 
-/** The grantors with which the shards of one type were last reviewed. */
+/** Remembers which members had to grant claims when the shards of a type were last reviewed, to detect changes. */
 export class ReviewedGrantors {
-  /** Stays the same object while it has the same members. */
+  /** The members that have to grant a claim. The set is replaced only when it changes, so `===` detects a change. */
   others: ReadonlySet<string> = new Set();
   view = "";
   /** Members that may have run shards before this node knew them, because two clusters have merged. */
@@ -46,11 +50,16 @@ export class ReviewedGrantors {
     this.#source = source;
   }
 
-  /** @returns whether the grantors or the view have changed. Most changes of the cluster affect neither */
+  /**
+   * Reads the present members of the cluster.
+   *
+   * @returns whether the members that have to grant, or the view, have changed. Most changes of the cluster affect
+   * neither
+   */
   refresh(): boolean {
     const [{ member }] = this.#source;
     const { living, others, view } = grantorsOf(...this.#source);
-    // A member that is still joining owns nothing.
+    // Note the new members that may already run shards. A member that is still joining owns nothing.
     for (const id of others) if (!this.#members.has(id) && member(id)?.status !== "joining") this.newcomers.add(id);
     this.#members = living;
     const isSame = others.size === this.others.size && others.isSubsetOf(this.others);

@@ -18,7 +18,10 @@ export function guardOf(node: ActorRuntimeContext): OwnerGuard {
   return node.guard?.() ?? UNGUARDED;
 }
 
-/** Why no instance runs or starts on this node at present, as part of a sentence. */
+/**
+ * Why the guard against partitions lets no instance run or start on this node at present, as part of a sentence for an
+ * error or for `explain()`. Undefined if the guard is not in the way.
+ */
 export function whyGuarded({ mayTakeOver, work }: OwnerGuard): string | undefined {
   if (work !== "running") return "this node may be cut off, so it has suspended what it owns";
   return mayTakeOver ? undefined : "a member that is down may still run it, and is given time to stop";

@@ -3,7 +3,7 @@ import type { ActorRuntimeContext } from "../../kernel/index.js";
 import type { InheritedLock } from "../../storage/index.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 
-/** The number of the latest claimants that a shard remembers although they are no members any more. */
+/** Limits a shard's list of the nodes that may have run it: departed nodes stay only among this many last entries. */
 const REMEMBERED = 8;
 /**
  * A shard forgets its earlier claimants when one owner has been undisputed for this long, in milliseconds. If that
@@ -26,10 +26,10 @@ export interface InheritingShard {
 }
 
 interface Attempt {
-  /** The nodes from which the lock may come. */
+  /** The former owners, now down, from which this attempt may take over the shard's lock. */
   readonly from: readonly string[];
   lock?: InheritedLock | undefined;
-  /** When another attempt may begin with the same nodes. Infinite unless a request has failed. */
+  /** When this node may try again to take the lock from the same nodes. Infinite unless the request has failed. */
   againAt: number;
   isPending: boolean;
 }
@@ -54,12 +54,21 @@ interface Attempt {
  */
 export class LockInheritance {
   readonly #shard: InheritingShard;
-  /** The nodes that this node has chosen or granted the shard to, in order. Only the first and the last time count. */
+  /**
+   * The nodes that may have run the shard: those that this node has chosen as its owner or granted it to, in order.
+   * Only the first and the last entry of each node count.
+   */
   #claimants: string[] = [];
-  /** Set if shards with different claimants were merged. Their locks show nothing until the claimants are forgotten. */
+  /**
+   * Set if shards with different lists of claimants were merged into one object. The list is then unreliable, so no
+   * lock replaces a grant until the earlier claimants are forgotten.
+   */
   #hasMixedClaimants = false;
   #chosen: string | undefined;
-  /** Since when `#chosen` has been chosen, has responded, and has been the only claimant. */
+  /**
+   * Since when the chosen owner has been undisputed: it was chosen, has responded, and has been the only claimant.
+   * After `STEADY_MS`, the earlier claimants are forgotten.
+   */
   #steadySince = Infinity;
   #attempt: Attempt | undefined;
 
@@ -72,7 +81,10 @@ export class LockInheritance {
     return this.#attempt?.isPending === true || this.#attempt?.lock !== undefined;
   }
 
-  /** Must be called with the choice of the placement, whenever that changes or a member goes missing. */
+  /**
+   * Records which node the placement has chosen as the shard's owner. Must be called whenever that choice changes, or a
+   * member goes missing.
+   */
   chosen(nodeId: string | undefined, now: number): void {
     if (this.#chosen !== undefined && now >= this.#steadySince + STEADY_MS) {
       this.#claimants = [this.#chosen];
@@ -84,7 +96,7 @@ export class LockInheritance {
     if (nodeId !== undefined) this.#note(nodeId);
   }
 
-  /** This node has granted a claim, so the claimant may run the shard from now on. */
+  /** Records that this node has granted a claim, so that the claimant may run the shard from now on. */
   granted(nodeId: string): void {
     const now = this.#shard.host.services.node.clock.now();
     if (nodeId !== this.#chosen) this.#steadySince = Math.max(this.#steadySince, now);
@@ -93,8 +105,9 @@ export class LockInheritance {
   }
 
   /**
-   * Whether the lock stands in for the grants of these members. If the lock could do so but is not held yet, this
-   * method requests it, returns false, and updates the shard later.
+   * Whether the shard may start without the grants of these silent members, because this node has inherited its lock.
+   * If the lock could replace the grants but is not held yet, this method requests it, returns false, and updates the
+   * shard later.
    */
   replaces(missing: readonly string[]): boolean {
     const { guard, mayStart, services } = this.#shard.host;
@@ -117,7 +130,7 @@ export class LockInheritance {
     this.#attempt = undefined;
   }
 
-  /** Whether earlier claimants are forgotten. */
+  /** Whether the shard remembers at most one node that may have run it, so that it has nothing left to forget. */
   get isSteady(): boolean {
     return this.#claimants.length <= 1 && !this.#hasMixedClaimants;
   }
@@ -145,7 +158,8 @@ export class LockInheritance {
   }
 
   /**
-   * The claimants that have gone down without leaving, and were first noted after all these members were last noted.
+   * The former owners whose lock proves that none of these silent members runs the shard. They are the claimants that
+   * have gone down without leaving, and were first noted after all these members were last noted.
    */
   #lostAfter(members: readonly string[]): string[] {
     const { hasLeft, standing } = this.#shard.host.services.node;

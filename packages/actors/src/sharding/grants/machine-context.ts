@@ -3,19 +3,28 @@ import type { HandoverStates } from "../handover/handover-states.js";
 import type { OwnershipMessage } from "./claim.js";
 
 /**
- * `idle`: no instance on this node. `claiming`: this node should run the instance, and waits until all members
- * confirm that they run none. `starting`, `active`, `stopping`: the instance is on this node.
+ * How far this node is with owning a shard.
+ *
+ * - `idle`: the shard does not run on this node.
+ * - `claiming`: this node should run the shard, and waits until all members confirm that they do not run it.
+ * - `starting`, `active`, `stopping`: the shard is on this node.
  */
 export type OwnershipPhase = "idle" | "claiming" | "starting" | "active" | "stopping";
 
+/** What an `OwnershipMachine` needs from its shard. *The instance* is a singleton, or all entities of the shard. */
 export interface OwnershipMachineContext {
   readonly selfId: string;
-  /** @internal Whether no call waits for the claim, and it stops no actors. */
+  /**
+   * @internal Whether the claim is not urgent: no call waits for it, and it does not make the owner stop actors at
+   * once.
+   */
   readonly isBulk?: boolean;
   readonly name: string;
-  /** The states on this node. The result of a `pull` reaches the machine through `pulled`. */
+  /**
+   * The passivated states on this node. `pull` fetches one from another node, and reports to the machine's `pulled`.
+   */
   readonly states: Pick<HandoverStates, "generation" | "isArriving" | "moves" | "pull">;
-  /** Whether another node has priority if both run the instance, or claim it. */
+  /** Breaks ties: whether the other node has priority over this node if both run the shard, or both claim it. */
   readonly precedes: (nodeId: string) => boolean;
   readonly send: (to: string, message: OwnershipMessage) => void;
   /** Starts an instance with the state on this node, then calls `started` or `stopped` of the machine. */
@@ -24,7 +33,10 @@ export interface OwnershipMachineContext {
   readonly stop: () => void;
   /** Time after which an unanswered claim is repeated, in milliseconds. */
   readonly retryMs: number;
-  /** How long this node waits after another one with priority has claimed the instance, too. Default: `retryMs`. */
+  /**
+   * How long this node waits before it claims the shard again, after it has given way to a claimant with priority. In
+   * milliseconds. Default: `retryMs`.
+   */
   readonly yieldMs?: number;
   /** Delay before a new instance replaces one that stopped by itself, in milliseconds. */
   readonly restartMs: number;
@@ -36,24 +48,34 @@ export interface OwnershipMachineContext {
    */
   readonly mayTakeOver?: (owner?: string) => boolean;
   /**
-   * With `mayTakeOver`: whether the instance may stop while no node is chosen or claims it. If not, call `proceed`
-   * later. Default: true.
+   * Whether the running shard may stop now, although no node is chosen as its next owner or has claimed it. Asked only
+   * if `mayTakeOver` is set. After false, call `proceed` of the machine later. Default: true.
    */
   readonly mayStopUnclaimed?: () => boolean;
-  /** Whether a new claim may begin. Call `proceed` when that changes. Default: true. */
+  /** Whether this node may begin to claim the shard. Call `proceed` of the machine when that changes. Default: true. */
   readonly mayClaim?: () => boolean;
-  /** Whether an instance may start on this node, and on another one. Call `review` when that changes. Default: true. */
+  /** Whether the shard may start on this node now. Call `review` of the machine when that changes. Default: true. */
   readonly mayStart?: () => boolean;
+  /** Whether this node may let another node start the shard now. Call `review` when that changes. Default: true. */
   readonly mayGrant?: () => boolean;
   /**
    * Whether an instance may start without the grants of these members. Call `proceed` when that changes. Default:
    * false.
    */
   readonly mayStartWithout?: ((missing: readonly string[]) => boolean) | undefined;
-  /** Whether a member may grant a claim and not say that it holds the state. If so, all are asked once more. */
+  /**
+   * Whether a member may hold the shard's state without saying so in its grant, as older releases do. If so, and no
+   * grant names a state, the claimant asks all members once more before it starts.
+   */
   readonly mayHideState?: () => boolean;
-  /** What the next fence has to exceed. Call `proceed` of the machine when it changes. Default: no fences. */
+  /**
+   * Returns the number that the next fence (fencing token) has to exceed. Call `proceed` of the machine when it
+   * changes. Default: no fences.
+   */
   readonly floor?: (() => FenceFloor) | undefined;
-  /** See `FenceSource.downs`. Default: only `floor` gives fences, and the other members do not. */
+  /**
+   * Returns the number of members that went down without leaving (`FenceSource.downs`). While it stays the same, a
+   * floor from an earlier time or from another member is still valid. Default: only `floor` gives fences.
+   */
   readonly downs?: (() => number) | undefined;
 }

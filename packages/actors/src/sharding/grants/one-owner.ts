@@ -33,7 +33,7 @@
  * if the strategy keeps one side, and only to a claimant that does not run the shard yet.
  *
  * Part 1 has two exceptions, both for stored types. The lock of the shard can stand in for the grants of silent members
- * (`LockInheritance`), and a resting host can give its grants in advance (`VacatedShards`).
+ * (`LockInheritance`), and a cordoned host can give its grants in advance (`VacatedShards`).
  *
  * The race for the state: one node holds the state of the last owner, and says so in its grant. The claimant fetches
  * the state before it starts. But the state can move while the claimant collects the grants:

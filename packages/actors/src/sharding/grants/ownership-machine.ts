@@ -14,11 +14,13 @@ import { viewOf } from "./one-owner.js";
 const NO_NODES: readonly string[] = Object.freeze([]);
 const NO_MEMBERS: ReadonlySet<string> = new Set();
 const NO_REPEATS = { count: 0, nextAt: -Infinity };
-/** The longest pause between two claims of a shard that runs, as a multiple of `retryMs`. */
+/** The longest pause before a running shard repeats its claim to a new member, as a multiple of `retryMs`. */
 const LONGEST_RETRY = 4;
-/** The same for a shard of entities that waits for its grants. */
+/**
+ * The longest pause before a shard of entities that waits for its grants repeats its claim, as a multiple of `retryMs`.
+ */
 const LONGEST_REPEAT = 16;
-/** A claim that no call waits for omits its first repetitions. */
+/** How many of its first repetitions a claim skips if no call waits for it. That spares a busy member the messages. */
 const SKIPPED_REPEATS = 3;
 
 /**
@@ -30,40 +32,54 @@ const SKIPPED_REPEATS = 3;
 export class OwnershipMachine {
   phase: OwnershipPhase = "idle";
   /**
-   * The generation of the instance on this node, which exceeds that of every earlier one. Undefined without a floor.
+   * The fencing token of the instance on this node: its generation, which exceeds that of every earlier instance.
+   * Undefined if this node does not know the floor that fences have to exceed.
    */
   fence: number | undefined;
-  /** When {@link wake} is due. */
+  /** The time at which the group has to call {@link wake}, to begin or repeat a claim. Infinite if nothing is due. */
   nextAt = Number.POSITIVE_INFINITY;
   readonly #context: OwnershipMachineContext;
   readonly #generations: Generations;
   #chosen: string | undefined;
-  /** The node that was chosen before this one, and may still run the instance. */
+  /** The node that was the chosen owner before this node, and may still run the shard. Entities ask that node last. */
   #former: string | undefined;
   #others = NO_MEMBERS;
-  /** The current claim, or the one that led to the instance. */
+  /**
+   * This node's claim of the shard, with the grants so far: the claim in progress, or the one that led to the start.
+   */
   #claim = newClaim(0, 0);
-  /** Claims of other nodes that have no grant yet. Created on demand, like `#moves`: few of the many shards need it. */
+  /**
+   * Claims of other nodes that this node has not granted yet, by node id. Created on demand, like `#moves`, because few
+   * of the many shards need it.
+   */
   #pending: Map<string, ClaimMessage> | undefined;
-  /** Number of states that had left each member when it last granted a claim. */
+  /**
+   * How often each member had passed a state of this shard on, as of its last grant. A change reveals a moving state.
+   */
   #moves: Map<string, number> | undefined;
   /** Digest of all members that are not down. Equal on nodes that know the same members. */
   #view = "";
   #notBefore = 0;
-  /** How often the active instance has repeated its claim since the members changed. */
+  /** How often the running shard has repeated its claim since the members changed. The pause grows with this number. */
   #retries = 0;
-  /** How often the waiting shard has repeated its claims since the members or the choice changed, and when it may again. */
+  /**
+   * The backoff of a shard that waits for its grants: how often it has repeated its claim since the members or the
+   * chosen owner changed, and when it may repeat the claim next.
+   */
   #repeats = NO_REPEATS;
-  /** Whether the members have been asked once more for a hidden state, since this node began to claim. */
+  /** Whether the present claim has had its extra round, for a state that a member holds without saying so. */
   #hasAskedAgain = false;
   /** Whether the instance must stay because its state cannot be handed over. */
   #isPinned = false;
   /** Whether the instance must stop even if its state is lost: this node leaves, or another instance has priority. */
   #hasToEnd = false;
-  /** Whether the active instance needs a new claim, and a new fence with it. See {@link confirm}. */
+  /** Whether the running shard has to be claimed once more. `#isFenceDue` adds a new fence. See {@link confirm}. */
   #isClaimDue = false;
   #isFenceDue = false;
-  /** Members that have granted an earlier claim of the active instance, or whose grants it did not need. */
+  /**
+   * Members that have granted an earlier claim of the running shard, or whose grants it did not need. They do not count
+   * as possible rivals while their grant of the present claim is missing.
+   */
   #grantedBefore: ReadonlySet<string> | undefined;
 
   constructor(context: OwnershipMachineContext) {
@@ -71,7 +87,7 @@ export class OwnershipMachine {
     this.#generations = new Generations(context);
   }
 
-  /** The highest generation that this node knows. */
+  /** The highest generation of the shard that this node knows. It grows with each owner and each handed-over state. */
   get generation(): number {
     return this.#generations.highest;
   }
@@ -90,14 +106,17 @@ export class OwnershipMachine {
     return this.phase === "active" && !this.#isClaimDue && this.#isGranted();
   }
 
-  /** Members that have not granted the claim, or still hand over the state of the last instance. */
+  /** The members that keep the shard from starting: they have not granted the claim, or still send the last state. */
   get waitingFor(): readonly string[] {
     if (this.phase !== "claiming") return NO_NODES;
     const { pullingFrom } = this.#claim;
     return pullingFrom === undefined ? this.#missing() : [pullingFrom];
   }
 
-  /** Whether any of these members has not granted the claim. They may have joined after the instance started. */
+  /**
+   * Whether any of these members has never granted this node's claim of the shard, and so may run it too. Such a member
+   * may have joined after the shard started.
+   */
   isMissing(nodes: ReadonlySet<string>): boolean {
     return nodes.size > 0 && this.#missing().some((nodeId) => nodes.has(nodeId) && !this.#grantedBefore?.has(nodeId));
   }
@@ -149,7 +168,11 @@ export class OwnershipMachine {
     else this.#granted(from, message, now);
   }
 
-  /** @param isHere whether the fetched state is on this node now; if not, its holder did not have it any more */
+  /**
+   * Continues the claim after the fetch of the last instance's state has ended.
+   *
+   * @param isHere whether the fetched state is on this node now; if not, its holder did not have it any more
+   */
   pulled(isHere: boolean, now: number): void {
     if (this.phase !== "claiming") return;
     this.#claim.pullingFrom = undefined;
@@ -165,7 +188,8 @@ export class OwnershipMachine {
   }
 
   /**
-   * Claims the active instance once more. No member grants that if it has downed this node, or cannot be reached.
+   * Checks that this node still owns the running shard, by claiming it once more. A member that has downed this node,
+   * or cannot be reached, does not grant that claim.
    *
    * @param needsFence whether the next instances get a fence above the present floor
    */
@@ -175,14 +199,14 @@ export class OwnershipMachine {
     this.proceed(now);
   }
 
-  /** This node is leaving and must not run the instance any longer. */
+  /** Makes the instance stop even if its state cannot be handed over, because this node is leaving. */
   leave(): void {
     this.#hasToEnd = true;
     this.#isPinned = false;
   }
 
   /**
-   * The instance has stopped, or could not start.
+   * Tells the machine that the instance has stopped, or could not start, so that it can grant the waiting claims.
    *
    * @param canMove whether its state can be handed over; if not, the next instance starts on this node if possible
    */
@@ -219,7 +243,9 @@ export class OwnershipMachine {
     this.proceed(now);
   }
 
-  /** A member runs the instance, and has to be asked again, after all others. */
+  /**
+   * Notes that a member still runs the shard. The claim is sent to that member again, after all others have granted.
+   */
   runsOn(nodeId: string, now: number): void {
     this.#former = nodeId;
     this.connected(nodeId, now);
@@ -273,7 +299,10 @@ export class OwnershipMachine {
     this.#grantedBefore = other.#grantedBefore;
   }
 
-  /** Machines with the same result can {@link absorb} each other. Undefined while anything is under way. */
+  /**
+   * A summary of a machine in a steady state. Machines with the same summary can be merged with {@link absorb}.
+   * Undefined while anything is under way, such as a claim. The name has nothing to do with a resting host.
+   */
   restingState(): string | undefined {
     if (this.#pending?.size || this.#moves?.size || this.#isPinned || this.#isFenceDue) return undefined;
     const common = `${this.#chosen} ${this.#view} ${this.#generations.hasValidFloor}`;
@@ -308,7 +337,11 @@ export class OwnershipMachine {
     return missing;
   }
 
-  /** Whether the instance has to stop now, because the next owner only waits for this node. */
+  /**
+   * Whether a running shard that should move has to stop now. A singleton stops at once. A shard of entities runs until
+   * its next owner has claimed it, and so only waits for this node. With no next owner, it stops for any claim, or when
+   * `mayStopUnclaimed` allows that.
+   */
   #isAwaited(): boolean {
     if (this.#context.mayTakeOver === undefined) return true;
     if (this.#chosen === undefined) return Boolean(this.#pending?.size) || this.#context.mayStopUnclaimed?.() !== false;
@@ -367,7 +400,10 @@ export class OwnershipMachine {
     return this.#claim.hasFloor ? generation : undefined;
   }
 
-  /** Claims again while the instance is active: on request, or because it had to start before the floor was known. */
+  /**
+   * Claims a running shard again: because {@link confirm} has asked for it, or to get a fence for a shard that had to
+   * start before the floor of fences was known.
+   */
   #renew(): void {
     const needsFence = (this.fence === undefined || this.#isFenceDue) && typeof this.#generations.floor() === "number";
     if (this.#isClaimDue || (needsFence && !this.#claim.hasFloor)) {
@@ -391,8 +427,8 @@ export class OwnershipMachine {
     const last = context.mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
     let missing = this.#missing();
     if (this.#claim.isUncertain && missing.length === 1 && missing[0] === last) {
-      // Restart an uncertain claim now, while the owner still runs the instance. All members must be asked again
-      // anyway.
+      // Restart the claim now if a state may have moved between the grants. All members must be asked again anyway, and
+      // at this point the owner still runs the instance.
       this.#claimAnew();
       missing = this.#missing();
     }
@@ -417,9 +453,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * When a claim is repeated. The pause grows while a running shard asks a new member: all running shards ask that
-   * member at once, and thousands of repetitions would make a busy member busier. The time is then rounded, so that all
-   * types share one message.
+   * The time at which an unanswered claim is repeated. The pause grows while a running shard asks a new member: all
+   * running shards ask that member at once, and thousands of repetitions would make a busy member busier. The time is
+   * then rounded, so that all types share one message.
    */
   #retryAt(now: number): number {
     const { mayTakeOver, retryMs } = this.#context;
@@ -429,8 +465,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * Backs off the claims of waiting shards. A claim is rarely lost, because a member keeps it until it can grant it. But
-   * a busy member reads it late, and the repetitions of many shards would arrive faster than the member handles them.
+   * Whether the claim is repeated at this wake-up. Shards of entities that wait for their grants back off. A claim is
+   * rarely lost, because a member keeps it until it can grant it. But a busy member reads it late, and the repetitions
+   * of many shards would arrive faster than the member handles them.
    */
   #mayRepeat(now: number): boolean {
     const { mayTakeOver, retryMs } = this.#context;

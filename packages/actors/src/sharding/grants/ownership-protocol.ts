@@ -1,9 +1,12 @@
 import type { UniqueNode } from "@rollcall/membership";
 import type { OwnershipMessage } from "./claim.js";
 
-/** How singletons and entities differ between nodes. Released nodes fix their topics, names and encodings. */
+/**
+ * The parts of claims and handovers that differ between singletons and entities. Their topics, names and encodings
+ * cannot change, because nodes of earlier releases use them.
+ */
 export interface OwnershipProtocol {
-  /** For logs. */
+  /** What log messages call an actor of this kind. */
   readonly noun: "a singleton" | "an entity";
   readonly statesTopic: string;
   readonly send: (to: string, type: string, shard: number, message: OwnershipMessage) => void;
@@ -12,18 +15,23 @@ export interface OwnershipProtocol {
    * for them. Blank shards share a `Shard` object only if this is set.
    */
   readonly askSingly?: (to: string, type: string, shards: readonly number[]) => void;
-  /** False while a member lacks the feature `shardSets`. It would stop the actors of all claimed shards at once. */
+  /**
+   * Whether all members respond to a claim of many shards with `askSingly` where they have actors. False while a member
+   * lacks the feature `shardSets`: that member would stop the actors of all claimed shards at once.
+   */
   readonly allAskSingly?: () => boolean;
-  /** The name of a shard's state, and the inverse. */
+  /** The name under which the passivated state of a shard is held and handed over. `slotOf` is the inverse. */
   readonly stateName: (type: string, shard: number) => string;
   readonly slotOf: (stateName: string) => readonly [type: string, shard: number];
-  /** Whether one node has priority if both run a shard, or claim it. */
+  /** Breaks ties: whether `one` has priority over `other` if both run a shard, or both claim it. */
   readonly precedes: (one: UniqueNode, other: UniqueNode) => boolean;
-  /** Whether a member is asked before a shard starts, and whether it takes part in handovers. */
+  /** Whether the grant of a member is needed before a shard starts. */
   readonly grants: (nodeId: string) => boolean;
+  /** Whether a member takes part in handovers, and so can be offered a passivated state. */
   readonly holdsStates: (nodeId: string) => boolean;
-  /** The nodes that host a type, and the one that should own a shard. */
+  /** Returns the ids of the nodes that host a type. */
   readonly hosts: (type: string) => Iterable<string>;
+  /** Returns the id of the node that should own a shard. */
   readonly nextOwner: (type: string, shard: number) => string | undefined;
   /** Number of actors whose states are in the state of a shard. */
   readonly countStates: (bytes: Uint8Array) => number;

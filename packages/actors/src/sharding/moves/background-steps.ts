@@ -3,8 +3,8 @@ import { Queue } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
 
 /**
- * How long steps wait for a late renewal of the tenure: at most `mostMs`, and at most `share` of the time until the
- * deadline of the handover. They check every `checkMs`.
+ * Limits how long background steps pause while the renewal of the node's tenure (its lease with the store) is late: at
+ * most `mostMs`, and at most `share` of the time until the deadline of the handover. They check every `checkMs`.
  */
 const LATE = { mostMs: 2_000, share: 0.1, checkMs: 20 };
 
@@ -20,8 +20,9 @@ declare module "../../kernel/index.js" {
 }
 
 /**
- * Runs the steps of moves that no call waits for. The actors of a node start and stop in one queue, and only one such
- * step is in that queue at a time. So a call waits for the actors of one step, and not for thousands.
+ * Runs the steps of moves that no call waits for, such as the stop of a shard, one at a time. The actors of a node
+ * start and stop in one queue, and only one such step is in that queue at a time. So a call waits for the actors of one
+ * step, and not for thousands.
  */
 export class BackgroundSteps {
   readonly #services: ActorServices;

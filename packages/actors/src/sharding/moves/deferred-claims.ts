@@ -14,9 +14,9 @@ interface LeavingGroup {
 }
 
 /**
- * Lets a node that shuts down give up its shards of a stored type for one claim, at its own pace. The next owner has
- * nothing to fetch or start for these shards, so a claim for each one would only add messages. It still claims a single
- * shard when a call waits for that shard.
+ * Lets a node that shuts down accept one claim for many shards of a stored type, and give the shards up at its own
+ * pace. The next owner has nothing to fetch or start for these shards, so a claim for each one would only add messages.
+ * The next owner still claims a single shard when a call waits for that shard.
  */
 export class DeferredClaims {
   readonly #group: LeavingGroup;
@@ -26,7 +26,11 @@ export class DeferredClaims {
     this.#group = group;
   }
 
-  /** @returns the shards for which the group has to handle the claim now */
+  /**
+   * Receives a claim, and queues a background step for each of its shards that can be given up later.
+   *
+   * @returns the other shards, for which the group has to handle the claim now
+   */
   take(from: string, claim: ClaimMessage, numbers: readonly number[]): readonly number[] {
     const { services } = this.#group;
     const { member, self } = services.node;

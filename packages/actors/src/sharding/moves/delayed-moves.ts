@@ -5,7 +5,10 @@ import type { OwnershipMachine } from "../grants/ownership-machine.js";
 import type { PreVote, PreVoteState } from "./pre-vote.js";
 import type { ShardMove } from "./shard-move.js";
 
-/** How often a node that leaves reports that it waits on purpose, in milliseconds. */
+/**
+ * How often a leaving node checks its delayed moves, in milliseconds. It then reports progress, so that a deliberate
+ * wait does not count as a stalled leave.
+ */
 const PROGRESS_MS = 100;
 
 interface DelayedShard {
@@ -50,7 +53,10 @@ export class DelayedMoves<Shard extends DelayedShard> {
     });
   }
 
-  /** Whether this node can serve its shards, and waiting lets another node get them. */
+  /**
+   * Whether moves may be delayed at all: this node can still serve its shards, another host could get them after the
+   * wait, and the time limit has not passed.
+   */
   get mayDelay(): boolean {
     const { guard, services, type } = this.#group;
     const canServe = (guard.work === "running" || guard.work === "holding") && !this.#group.isCordoned;
@@ -58,7 +64,10 @@ export class DelayedMoves<Shard extends DelayedShard> {
     return guard.isPatient === true && canServe && isInTime && type.hasSuccessor?.() === true;
   }
 
-  /** Undefined if no move is delayed. Read it once for many shards, because it looks at all members. */
+  /**
+   * The result of the pre-vote, which says whether next owners would get their grants. Undefined if moves may not be
+   * delayed. Read it once for many shards, because it looks at all members.
+   */
   get state(): PreVoteState | undefined {
     return this.mayDelay ? this.#preVote.state : undefined;
   }
@@ -87,7 +96,7 @@ export class DelayedMoves<Shard extends DelayedShard> {
     if (this.#outgoing.has(original)) this.#outgoing.add(copy);
   }
 
-  /** Applies a new pre-vote to the moves of the shards. */
+  /** Delays or releases the moves of the outgoing shards, according to the present result of the pre-vote. */
   review(): void {
     if (this.#outgoing.size === 0) return;
     const { state } = this;
@@ -104,7 +113,7 @@ export class DelayedMoves<Shard extends DelayedShard> {
     if (this.#outgoing.size > 0) this.#checkLater();
   }
 
-  /** Delays no move beyond a time. */
+  /** Sets the time after which shards move even if their next owners cannot start them yet. */
   giveUpAt(at: number): void {
     this.#givesUpAt = Math.min(this.#givesUpAt, at);
   }

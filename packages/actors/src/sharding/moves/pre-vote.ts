@@ -5,15 +5,21 @@ import type { ClaimMessage } from "../grants/claim.js";
 import type { Grantors } from "../grants/grantors.js";
 import { guardOf } from "../grants/guard.js";
 
-/** The type of the trial claim. No program can host a type of this name. */
+/** The name of the type that a pre-vote claims, to test whether the members would grant. No program can host it. */
 export const TRIAL_TYPE = "(trial)";
 
-/** A result is recent for a multiple of the time that it took, so that shards also move beside a slow member. */
+/**
+ * How long a successful pre-vote counts as recent: `factor` times as long as it took, and at most `mostMs`
+ * milliseconds. The time grows with the duration, so that shards also move beside a slow member.
+ */
 const RECENT = { factor: 4, mostMs: 10_000 };
 
 /**
- * `clear`: all members have granted the claim at this moment, which is only during `onChange`. `blocked`: a shard that
- * stopped now would start nowhere.
+ * Whether a shard that stopped now could start on its next owner.
+ *
+ * - `clear`: yes, all members have just granted the trial claim. This holds only during `onChange`.
+ * - `blocked`: no, the shard would start nowhere.
+ * - `unknown`: there is no current result.
  */
 export type PreVoteState = "clear" | "unknown" | "blocked";
 
@@ -74,7 +80,10 @@ export class PreVote {
     return (this.#isOverdue && this.#trial?.awaited) || new Set();
   }
 
-  /** Asks the members until the state is `clear`. */
+  /**
+   * Begins a pre-vote, unless one is in progress: sends a trial claim, and repeats it until all members have granted
+   * it.
+   */
   ask(): void {
     if (this.#isAsking || this.state === "clear") return;
     this.#isAsking = true;

@@ -1,7 +1,10 @@
 import { Waits } from "@rollcall/membership/internal";
 import { type ActorServices, stayEnds } from "../../kernel/index.js";
 
-/** How often the conditions are polled, in milliseconds. No event reports that the last other host has withdrawn. */
+/**
+ * How often a node that wants to leave checks whether its shards can move, in milliseconds. It has to poll, because no
+ * event reports that the last other host has withdrawn.
+ */
 const CHECK_MS = 500;
 
 /** @internal */
@@ -11,13 +14,18 @@ declare module "../../kernel/index.js" {
   }
 }
 
-/** Keeps a node that has to leave `up` until its shards can move. Callers would otherwise turn to the next owners. */
+/**
+ * Delays the leave of a node until its shards can move, so that the node stays `up` and serves them meanwhile. Callers
+ * would otherwise turn to the next owners, which could not start the shards yet.
+ */
 export class ShardDrain {
-  /** When the shards stop although they cannot move. */
+  /** The time at which the node stops waiting, and stops its shards although they cannot move. */
   givesUpAt = Infinity;
-  /** For singletons and for entities: whether they have no reason to stay. */
+  /**
+   * What the leave waits for: one function for singletons and one for entities, true if they have no reason to stay.
+   */
   readonly conditions = new Set<() => boolean>();
-  /** Must be checked when a condition may have become true. */
+  /** The waits for the `conditions`. Call `waits.check()` whenever a condition may have become true. */
   readonly waits: Waits;
   readonly #node: ActorServices["node"];
 
@@ -26,7 +34,7 @@ export class ShardDrain {
     this.waits = new Waits(node.clock);
   }
 
-  /** Resolves when each condition has been true, or the time is up. */
+  /** Resolves when the node may begin to leave: each of the `conditions` has been true once, or the time is up. */
   async ready(deadline: number): Promise<void> {
     const { backend, clock, logger } = this.#node;
     const start = clock.now();

@@ -1,13 +1,14 @@
-/** Shards of one type that a node takes from others at once. With more, each would pause for longer. */
+/** How many shards of one type a node takes from their owners at once. With more, each shard would pause for longer. */
 const AT_ONCE = 6;
 /**
- * The same limit for all types together, but each type may take at least one shard. A shard that a call waits for stops
- * after the shards that are already being taken.
+ * How many shards of all types together a node takes from their owners at once. Each type may still take at least one.
+ * The limit keeps the wait short for a shard that a call needs, which stops after the shards that are already being
+ * taken.
  */
 const OF_ALL_TYPES = 24;
 /**
- * How long a takeover counts against the limit, in milliseconds. A longer takeover is waiting for the program, and must
- * not hold up other takeovers.
+ * How long the takeover of a shard counts against the limit of concurrent takeovers, in milliseconds. A longer takeover
+ * is waiting for the program, and must not hold up other takeovers.
  */
 const COUNTS_FOR_MS = 100;
 
@@ -20,12 +21,15 @@ declare module "../../kernel/index.js" {
 
 /** Limits how many shards a node takes from their owners at the same time. Both of its lists are mostly empty. */
 export class Takeovers<Shard extends { readonly machine: { readonly phase: string } }> {
-  /** The takeovers in progress, with the times until which they count, oldest first. */
+  /**
+   * The shards that this node is taking over, oldest first, each with the time until which it counts against the limit.
+   */
   readonly #counted = new Map<Shard, number>();
   readonly #waiting = new Set<Shard>();
   /**
-   * The types of this node that have takeovers in progress. They share the owner's processor, so each takeover may last
-   * longer. Otherwise they would send claims faster than a busy owner can grant them.
+   * The types of this node that have takeovers in progress. They share the owner's processor, so with more types each
+   * takeover counts against the limit for longer. Otherwise they would send claims faster than a busy owner can grant
+   * them.
    */
   readonly #busy: Set<object>;
 
@@ -37,12 +41,16 @@ export class Takeovers<Shard extends { readonly machine: { readonly phase: strin
     return this.#waiting.has(shard);
   }
 
-  /** Lets a shard wait for {@link admit}. */
+  /** Queues a shard until {@link admit} has room for its takeover. */
   enqueue(shard: Shard): void {
     this.#waiting.add(shard);
   }
 
-  /** Whether a takeover may begin now. If not, {@link admit} continues it. @param isUrgent whether calls wait for it */
+  /**
+   * Whether this node may ask the owner of a shard to stop it now. If not, the shard is queued for {@link admit}.
+   *
+   * @param isUrgent whether calls wait for the shard. The limit does not apply then
+   */
   mayBegin(shard: Shard, isUrgent: boolean, now: number): boolean {
     if (this.#counted.has(shard)) return true;
     if (!isUrgent && this.#counted.size >= this.#atOnce()) {
