@@ -4,7 +4,10 @@ import type { DelayedMoves } from "./moves/delayed-moves.js";
 import type { Shard, ShardHost } from "./shard.js";
 import type { ShardTable } from "./shard-table.js";
 
-/** A node that leaves lets the next owners take its shards one after the other for so many times `claimRetryMs`. */
+/**
+ * How long a leaving node waits in all for the next owners to claim its shards, as a multiple of `claimRetryMs`. The
+ * remaining shards then stop without a claim.
+ */
 const RETRIES_OF_LEAVING = 4;
 
 interface LeavingGroup extends ShardHost {
@@ -14,13 +17,16 @@ interface LeavingGroup extends ShardHost {
 }
 
 /**
- * Gives up all shards of a type. Their next owners take them, a few at a time. If that stalls or takes long, the other
- * shards stop without a claim.
+ * Gives up all shards of a type, when the node leaves or ceases to host the type. The next owners claim the shards a
+ * few at a time, so each shard pauses only briefly. If that stalls or takes long, the remaining shards stop without a
+ * claim.
  */
 export class GroupLeave {
   /** Whether this node no longer waits for the next owners to claim its shards. */
   isUnclaimed = false;
-  /** Has to be called when shards may have changed their phases. */
+  /**
+   * Lets the leave check whether all shards have gone. The group has to call it whenever shards may have changed phase.
+   */
   settled: ((shards: readonly Shard[]) => void) | undefined;
   readonly #group: LeavingGroup;
   readonly #grantors: { readonly others: ReadonlySet<string> };
@@ -31,7 +37,7 @@ export class GroupLeave {
     this.#grantors = grantors;
   }
 
-  /** Resolves when this node has no shard. */
+  /** Begins to give up the shards, unless that has begun already. Resolves when this node has no shard of the type. */
   begin(): Promise<void> {
     this.#done ??= this.#leave();
     return this.#done;
@@ -43,7 +49,7 @@ export class GroupLeave {
     const { clock, self, singletons, turns } = services.node;
     const part = { start: clock.now(), deadline: services.handover.deadline };
     group.delays?.giveUpAt(Math.min(delaysEnd(part), services.shared.shardDrain.givesUpAt));
-    // Hosts that will leave, too, claim nothing.
+    // Do not wait for claims if no other host stays. Hosts that will leave, too, claim nothing.
     if (type.mayKeep?.() === true && type.hasSuccessor?.() === false) this.#stopUnclaimed();
     type.choices();
     group.reviewSlots([...table.distinct].filter(({ move }) => move.owner === self.id));
@@ -62,7 +68,11 @@ export class GroupLeave {
     if (group.storage !== undefined && !group.isStopped) await group.storage.returned();
   }
 
-  /** @param onMoved is called when a next owner has taken a shard */
+  /**
+   * Resolves when this node neither runs nor claims a shard of the type, or the group has stopped.
+   *
+   * @param onMoved is called when a next owner has taken a shard
+   */
   #untilIdle(onMoved: () => void): Promise<void> {
     const { services, table } = this.#group;
     let idle = 0;
@@ -89,7 +99,10 @@ export class GroupLeave {
     this.#group.reviewSlots(shards);
   }
 
-  /** Sends a grant that fits no claim. A node that claims these shards after the leave then still gets higher fences. */
+  /**
+   * Tells all members the highest generation of these shards, in a grant that matches no claim. A node that claims the
+   * shards after this node has left then still gets higher fences (fencing tokens).
+   */
   #tellGeneration(slots: readonly number[]): void {
     const { protocol, table, type } = this.#group;
     if (slots[0] === undefined) return;

@@ -17,7 +17,12 @@ const PART_BYTES = 256 * 1024;
 const UNSAVED_STATES =
   "what onPassivate has returned is lost, because a store does not save it, and no other node has taken it over. Write what has to survive a restart with this.context.storage.set()";
 
-/** The singletons of a node, or its entities: the types that it hosts, and the states that it holds for any type. */
+/**
+ * Manages the shards of all singletons of a node, or of all its entities: a node has one `Ownership` for each of the
+ * two. It has a `ShardGroup` for each hosted type, and passes claims and grants to that group. For a type that the node
+ * does not host, it grants the claims itself. It also holds the passivated states of any type until their next owner
+ * fetches them.
+ */
 export class Ownership {
   readonly states: HandoverStates;
   readonly #services: ActorServices;
@@ -25,11 +30,17 @@ export class Ownership {
   readonly #groups = new Map<string, ShardGroup>();
   readonly #guard: OwnerGuard;
   readonly #preVote: PreVote;
-  /** The members that have claimed a shard while they were joining here. They may be up already. */
+  /**
+   * The members that have claimed a shard while this node still saw them as joining. They may be up already and own
+   * shards, so this node needs their grants even if they fall silent.
+   */
   readonly #claimants = new Set<string>();
-  /** The latest claims for types that this node does not host, while it may not grant them. */
+  /**
+   * Claims for types that this node does not host, and that it may not grant yet: a member that is down may still run
+   * the shard, or the claimant knows other members. Only the latest claim of a sender for a shard is kept.
+   */
   readonly #deferred = new Map<string, readonly [from: string, type: string, shard: number, ClaimMessage]>();
-  /** `handed-over`: no member wants the states that are left. */
+  /** How far the shutdown has got. `handed-over`: the states were offered, and no member wants those that are left. */
   #phase: "running" | "leaving" | "handed-over" | "stopped" = "running";
 
   constructor(services: ActorServices, protocol: OwnershipProtocol) {
@@ -100,12 +111,12 @@ export class Ownership {
     return this.#phase !== "running";
   }
 
-  /** Undefined unless this node hosts the type, or still gives up its shards. */
+  /** The shards of a type on this node. Undefined unless this node hosts the type, or is still giving up its shards. */
   group(type: string): ShardGroup | undefined {
     return this.#groups.get(type);
   }
 
-  /** The group owns nothing before its first `review`. */
+  /** Begins to host a type, and returns the group of its shards. The group owns nothing before its first `review`. */
   host(type: ShardType<Activation>): ShardGroup {
     this.#services.node.fences?.renew();
     const group = new ShardGroup(this.#services, this.#protocol, this.states, type, this.#claimants, this.#preVote);
@@ -130,7 +141,10 @@ export class Ownership {
     this.#preVote.review();
   }
 
-  /** @internal Resolves when all members have granted a trial claim, and so have read the earlier claims of this node. */
+  /**
+   * @internal Sends a trial claim (see `PreVote`), and resolves when all members have granted it. The members have then
+   * also read all earlier claims of this node.
+   */
   async preVoted(): Promise<void> {
     this.#preVote.ask();
     await this.#services.shared.shardDrain.waits.holds(() => this.#preVote.state === "clear", Infinity);
@@ -180,7 +194,7 @@ export class Ownership {
     return grantorsOf(this.#services.node, this.#protocol, this.#claimants);
   }
 
-  /** Whether the shards of this node can move now, or gain nothing from a wait. */
+  /** Whether the shards let this node begin its leave: they can move now, or they would gain nothing from a wait. */
   #mayLeave(): boolean {
     const groups = [...this.#groups.values()];
     if (!groups.some(({ delays, slots: shards }) => delays?.mayDelay && shards.some(({ runs }) => runs))) return true;
@@ -245,8 +259,8 @@ export class Ownership {
   }
 
   /**
-   * The nodes to which a state is offered, in this order: the next owner, other hosts, other members, joining ones,
-   * leaving ones, silent ones.
+   * The nodes to which this leaving node offers a passivated state, in this order: the next owner, other hosts of the
+   * type, other members, joining members, leaving members, silent members.
    */
   #recipients(name: string): Recipients {
     const { holdsStates, hosts, nextOwner, slotOf } = this.#protocol;

@@ -11,7 +11,7 @@ import type { HandoverStates } from "./handover/handover-states.js";
  * because nodes that start together each claim shards that they will not own once they know the others.
  */
 const YIELD_MS = 20;
-/** A leaving node with so few actors stops them together. */
+/** A leaving node with at most this many actors stops them all at once, and not shard by shard in the background. */
 const FEW_ACTORS = 100;
 
 interface DecidedShard {
@@ -36,8 +36,9 @@ interface DecidedShard {
 }
 
 /**
- * Connects the machine of a shard to the shard and its node. It has methods instead of closures, because shards are
- * many.
+ * Connects the `OwnershipMachine` of a shard to the shard and its node: it sends the machine's messages, starts and
+ * stops the shard, and tells the machine what is allowed now. It has methods instead of closures to save memory,
+ * because a node has many shards.
  */
 export class ShardContext implements OwnershipMachineContext {
   readonly selfId: string;
@@ -49,10 +50,11 @@ export class ShardContext implements OwnershipMachineContext {
   readonly downs: (() => number) | undefined;
   readonly mayTakeOver?: (owner?: string) => boolean;
   /**
-   * Whether the owner has been asked to stop workers. A repeated claim is then urgent, although no call waits for it.
+   * Whether this node has asked the present owner to stop the workers of the shard. A repeated claim is then urgent
+   * although no call waits for it, because the workers may be running nowhere.
    */
   hasStoppedWorkers = false;
-  /** Whether the owner has actors in these shards, so that the present claim has to take them one by one. */
+  /** Whether the owner has actors in these shards, and so has asked this node to claim them one by one. */
   isClaimedSingly = false;
   readonly #shard: DecidedShard;
   #turnToStop: "awaited" | "now" | undefined;
@@ -97,8 +99,9 @@ export class ShardContext implements OwnershipMachineContext {
   }
 
   /**
-   * Lets a shard with actors stop only in a background step. Thousands of shards that stop together would hold up the
-   * few shards that calls wait for.
+   * Whether a shard that no node has claimed may stop now. If the node has many actors, a shard with actors waits for
+   * its turn in `BackgroundSteps`. Thousands of shards that stop together would hold up the few shards that calls wait
+   * for.
    */
   mayStopUnclaimed(): boolean {
     if (this.#shard.residents.size === 0 || this.#turnToStop === "now") return true;
@@ -136,7 +139,10 @@ export class ShardContext implements OwnershipMachineContext {
     this.#shard.move.begin();
   }
 
-  /** Whether the claim is no reason to stop actors. The owner paces such a claim, or asks for a claim of each shard. */
+  /**
+   * Whether the claim is sent as a *bulk claim*: no call waits for it, so it is no reason to stop actors at once. An
+   * owner with actors in the shards gives them up at its own pace, or asks for a separate claim for each shard.
+   */
   get isBulk(): boolean {
     const { calls, host, numbers } = this.#shard;
     const isUnused = calls.size === 0 && (numbers.length > 1 || host.type.workers === undefined);

@@ -32,10 +32,27 @@ import { ActorFailures } from "./repairs/actor-failures.js";
 import type { Shard, ShardHost } from "./shard.js";
 import { ShardTable } from "./shard-table.js";
 
-/** Shards whose times are closer than this wake together, because each wake-up looks at all shards. In milliseconds. */
+/**
+ * The least time between two wake-ups of a group's timer, in milliseconds. Shards whose deadlines are closer than this
+ * wake together, because each wake-up looks at all shards.
+ */
 const WAKE_SPACING_MS = 20;
 
-/** The shards of one type on a node that hosts it. */
+/**
+ * The shards of one type on a node that hosts the type.
+ *
+ * The actors of a type have to be spread over its hosts, and follow when hosts come and go, without running twice.
+ * Deciding that for each actor would take too many messages. So each actor belongs to a fixed *shard*, and only shards
+ * have owners. Each host computes the owner of each shard from its own view. The chosen node *claims* the shard, and
+ * starts it when the other members have *granted* the claim (`grants/one-owner.ts`).
+ *
+ * This class passes all events to the state machines of the shards: new members, new choices of owners, messages and
+ * timeouts. After a machine has changed, `#settled` has to pass its new state on to the timer, the waiting calls, the
+ * storage and the workers. So other code changes a machine through `update` or `reviewSlots`.
+ *
+ * `shard.ts` is one shard, and `shard-table.ts` lets unused shards share an object. `group-leave.ts` gives all shards
+ * up, `group-tasks.ts` knows the work that moves wait for, and `ownership.ts` has the groups of a node.
+ */
 export class ShardGroup implements ShardHost, ActivationHost {
   readonly services: ActorServices;
   readonly guard: OwnerGuard;
@@ -44,7 +61,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   readonly protocol: OwnershipProtocol;
   readonly states: HandoverStates;
   readonly type: ShardType<Activation>;
-  /** By number, and only for reading: see `ShardTable`. */
+  /** The shards of the type, by number. Only for reading, because unused shards share one object: see `ShardTable`. */
   readonly slots: readonly Shard[];
   readonly table: ShardTable;
   readonly actor: ActorClass;
@@ -55,29 +72,39 @@ export class ShardGroup implements ShardHost, ActivationHost {
   readonly delays: DelayedMoves<Shard> | undefined;
   readonly newcomers: Set<string>;
   readonly tasks: GroupTasks = new GroupTasks(this);
-  /** Number of actors that run. */
+  /** Number of actors of this type that run on this node. */
   running = 0;
   isLeaving = false;
   isStopped = false;
-  /** @internal Whether an actor has read its fence. */
+  /**
+   * @internal Whether an actor of this type has read its fence (fencing token) on this node. The next owners then
+   * always need the grants of this node, because only a grant ensures that their fences are higher.
+   */
   hasGivenFence = false;
-  /** Undefined until the type needs it. */
+  /** The storage of the type. A type without a store gets it only when an actor needs alarms. */
   storage: TypeStorage | undefined;
   readonly #timer: DeadlineTimer;
-  /** Set for stored entities. */
+  /** Paces the claims that this node receives while it shuts down. Set only for entities with a store. */
   readonly #deferred: DeferredClaims | undefined;
-  /** New copies of shared `Shard` objects, for `#passOn`. The original may have had a change that was not passed on. */
+  /**
+   * The `Shard` objects that were just split off a shared object. `#settled` passes their state on too, because the
+   * original may have had a change that was not passed on yet.
+   */
   #copies: Shard[] = [];
   readonly #timers = new Set<DeadlineTimer>();
   readonly #kept = new Set<number>();
   readonly #grantors: ReviewedGrantors;
-  /** The choices of owners with which the shards were last reviewed. */
+  /** The result of `type.choices()` at the last review. A different result means that owners may have changed. */
   #choices: unknown;
   readonly #leave: GroupLeave;
-  /** Set for a type without a store. */
+  /** Stops watching for other hosts that have a store for this type. Set only if the type has no store on this node. */
   readonly #unwatchStoredHosts: (() => void) | undefined;
 
-  /** @param claimants the members that have claimed a shard of this node's types while they were joining here */
+  /**
+   * Creates the shards of a type, all unowned.
+   *
+   * @param claimants the members that have claimed a shard of this node's types while this node saw them as joining
+   */
   constructor(
     services: ActorServices,
     protocol: OwnershipProtocol,
@@ -139,7 +166,9 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.storage?.isCordoned === true;
   }
 
-  /** The object of one shard alone. Undefined if the type has no such shard. */
+  /**
+   * Returns an object that stands only for this shard, and so may be changed. Undefined if the type has no such shard.
+   */
   shardAt(number: number): Shard | undefined {
     return this.slots[number] && this.table.alone(number);
   }
@@ -154,7 +183,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.table.alone(this.type.slotOf(name));
   }
 
-  /** Reviews all shards if the members or the choices of owners have changed. */
+  /** Lets the shards start or stop as the present members and chosen owners require, if either has changed. */
   review(): void {
     const choices = this.type.choices();
     if (this.isStopped) return;
@@ -165,7 +194,10 @@ export class ShardGroup implements ShardHost, ActivationHost {
     else if (!this.#leave.isUnclaimed) this.#reviewChoices();
   }
 
-  /** Releases, passivates or halts the instances, as the guard demands. */
+  /**
+   * Applies the verdict of the `OwnerGuard`, which says whether this node may run actors during a partition or after it
+   * was downed. Lets the instances handle calls again, passivates them, or gives them up at once.
+   */
   obey(): void {
     if (this.isStopped) return;
     const { isDown, stopMs, work } = this.guard;
@@ -181,8 +213,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
         for (const activation of activations()) activation.halt();
       });
     }
-    // Skip undisturbed shards of entities. The guard also changes whenever a member is late, which does not affect
-    // them.
+    // Skip the shards of entities that simply keep running here. The guard also changes whenever a member is late,
+    // which does not affect them.
     this.reviewSlots([...this.table.distinct].filter((shard) => !(this.#hasEntities && shard.isUndisturbed)));
   }
 
@@ -244,7 +276,10 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.#settled(changed);
   }
 
-  /** Lets these shards continue their claim one by one, when the present step of their machine has ended. */
+  /**
+   * Splits these shards off their shared object, so that each continues its claim by itself. That happens in a
+   * microtask, when the present step of their machine has ended.
+   */
   separateSoon(numbers: readonly number[]): void {
     const all = [...numbers];
     queueMicrotask(() => {
@@ -253,7 +288,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     });
   }
 
-  /** The fence for an actor that runs on this node. */
+  /** The fence (fencing token) for an actor that runs on this node. It is higher than the fences of earlier owners. */
   fenceOf(name: string): number | undefined {
     this.hasGivenFence = true;
     return this.slotOf(name).machine.fence;
@@ -268,7 +303,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** Takes a call for an actor that does not run, or is stopping. */
   deliver(shard: Shard, name: string, held: HeldCall): void {
     this.type.choices();
-    // The shard may have been split off a dormant object.
+    // Bring the shard's owner up to date first. It may have been split off an object whose placement was not followed.
     if (shard.machine.phase === "idle" && !shard.move.isChosen(this.#choose(shard.number))) shard.review();
     shard.calls.take(name, held);
     const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
@@ -300,7 +335,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     timer.ringAt(clock.now() + delayMs);
   }
 
-  /** An actor has started or stopped. */
+  /** Updates the counts of running actors, for this type and for the node, when an actor has started or stopped. */
   countRunning(change: 1 | -1): void {
     this.running += change;
     this.services.handover.countInstances(change);
@@ -318,7 +353,11 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.#leave.begin();
   }
 
-  /** @returns the number of states that are still here */
+  /**
+   * Stops the timers, the storage and the shards of the type for good.
+   *
+   * @returns the number of actors whose states are still on this node, and so are lost
+   */
   stop(): number {
     this.isStopped = true;
     this.services.shared.taskDrain.groups.delete(this.tasks);
@@ -333,13 +372,16 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return [...this.table.distinct].reduce((sum, shard) => sum + shard.stop(), 0);
   }
 
-  /** Whether the actors are entities. They start only for a call or an alarm, so a shard at rest needs no review. */
+  /**
+   * Whether the actors are entities, and neither a singleton nor workers. Entities start only for a call or an alarm,
+   * so a shard whose owner has not changed needs no review.
+   */
   get #hasEntities(): boolean {
     return (this.type.single ?? this.type.workers) === undefined;
   }
 
   #wake(now: number): void {
-    // Recompute the grantors first: a member that has not responded to a claim may be a straggler by now.
+    // Recompute which members have to grant first: a joining member that has not responded may be left out by now.
     this.review();
     const due: Shard[] = [];
     let next = Infinity;
@@ -354,12 +396,18 @@ export class ShardGroup implements ShardHost, ActivationHost {
   readonly #choose = (number: number): string | undefined =>
     this.#leave.isUnclaimed ? undefined : this.type.choose(number);
 
-  /** Whether this node would claim none of these shards now, so that it need not follow their placement. */
+  /**
+   * Whether a shared object can skip reviews: this node runs none of its shards and would claim none of them now, so it
+   * need not compute their owners.
+   */
   #isDormant({ machine, numbers }: Shard): boolean {
     return numbers.length > 1 && machine.phase === "idle" && (this.isLeaving || this.type.mayClaim?.() === false);
   }
 
-  /** Splits a shared object by the chosen owners, unless that has been done for the present choices. */
+  /**
+   * Splits an object that stands for several shards, so that the shards of each part have the same chosen owner. Does
+   * nothing if the object was already split for the present choices.
+   */
   #divide(shard: Shard): Shard[] {
     if (shard.dividedFor === this.#choices) return [shard];
     const parts = this.table.divide(shard, this.#choose);
@@ -368,8 +416,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   /**
-   * Reviews only the shards whose chosen owner may have changed. Each shard that stays on its node for a while changes
-   * the choices, but does not affect the other thousand shards.
+   * Reviews only the shards whose chosen owner may have changed. The choices change each time a single shard delays its
+   * move, and that does not affect the other thousand shards.
    */
   #reviewChoices(): void {
     const mayMove = (shard: Shard) => {

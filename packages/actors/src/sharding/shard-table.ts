@@ -3,15 +3,15 @@ import { queueMicrotask } from "@rollcall/core/internal";
 import { Shard, type ShardHost } from "./shard.js";
 
 /**
- * Blank shards are merged after `afterMs`, or after half as many changes as there are `Shard` objects. `changes` is the
- * minimum of that number.
+ * When the objects of unused (blank) shards are merged again, to save memory and messages: `afterMs` milliseconds after
+ * a split, or after half as many changes as there are `Shard` objects, but at least `changes` changes.
  */
 const MERGE = { afterMs: 15_000, changes: 8 };
 
 /**
- * The shards of one type, by number. Most shards of most types have no actor, and go through the same claims at the
- * same time. So one {@link Shard} object stands for all blank shards that are in the same state, and one message serves
- * them all.
+ * The shards of one type, by number. Most shards of most types are *blank* (they have no actor, state or call), and go
+ * through the same claims at the same time. So one {@link Shard} object stands for all blank shards that are in the
+ * same state, and one message serves them all.
  *
  * Sharing changes no decision. Before anything treats some shards differently from the others, those shards get a copy
  * of the object. From then on, the copy behaves as if its shards had always had an object of their own.
@@ -35,7 +35,7 @@ export class ShardTable {
     this.distinct = new Set(this.byNumber);
     this.#timer = new DeadlineTimer(host.services.node.clock, (now) => {
       host.type.choices();
-      // Review the blank shards, so that they forget their earlier claimants.
+      // Review the blank shards before the merge, so that `LockInheritance` forgets which nodes claimed them earlier.
       host.reviewSlots([...this.distinct].filter(({ isBlank }) => isBlank));
       this.#merge();
       const mayChange = (shard: Shard) => shard.restingState() === undefined || shard.inheritance?.isSteady === false;
@@ -54,7 +54,10 @@ export class ShardTable {
     return numbers.filter((number) => this.byNumber[number]?.machine.phase === "claiming");
   }
 
-  /** Returns objects that stand for exactly these shards. Leaves out numbers that the type does not have. */
+  /**
+   * Returns objects that together stand for exactly these shards, and splits shared objects where necessary. Leaves out
+   * numbers that the type does not have.
+   */
   covering(numbers: readonly number[]): Shard[] {
     const [first = -1] = numbers;
     if (numbers.length === 1) return first in this.byNumber ? [this.alone(first)] : [];
@@ -65,7 +68,7 @@ export class ShardTable {
     return shards;
   }
 
-  /** Splits a shared object so that the shards of each part have the same key. @returns the parts */
+  /** Splits an object that stands for several shards, so that `keyOf` is equal within each part. @returns the parts */
   divide(shard: Shard, keyOf: (number: number) => unknown): Shard[] {
     if (shard.numbers.length <= 1) return [shard];
     const [, ...others] = partition(shard.numbers, keyOf).values();
@@ -84,7 +87,10 @@ export class ShardTable {
     this.#timer.stop();
   }
 
-  /** Merges the blank objects that rest in the same state. No caller may be holding one of these objects. */
+  /**
+   * Replaces the objects of blank shards that are in the same steady state by one shared object. No caller may be
+   * holding one of the replaced objects.
+   */
   #merge(): void {
     for (const [state, shards] of Map.groupBy(this.distinct, (shard) => shard.restingState())) {
       if (state === undefined || shards.length === 1) continue;

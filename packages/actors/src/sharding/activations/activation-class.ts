@@ -10,8 +10,8 @@ interface Instance extends ActivationHooks {
 const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop", "onAlarm"] as const;
 
 /**
- * Derives a class whose `onStart` and `onStop` lead to the {@link Activation} of the instance, which calls all four
- * hooks.
+ * Derives the class that a shard instantiates from the program's actor class. Its `onStart` and `onStop` lead to the
+ * {@link Activation} of the instance, which calls the program's `onStart`, `onActivate`, `onPassivate` and `onStop`.
  *
  * @param isAlways whether instances without hooks get these two methods, too. Otherwise they avoid that cost
  */
@@ -25,7 +25,10 @@ export function activationClass(
   const prototype = Base.prototype as ActivationHooks;
   /** The activation of each instance. Not by name: an abandoned instance can stop after the next one has its name. */
   const activations = new WeakMap<object, Activation>();
-  /** The hooks of instances that have any of them as a field, which hides the methods of a derived class. */
+  /**
+   * The program's own `onStart` and `onStop`, for each instance that defines a hook as a field. A field would hide the
+   * methods of the derived class, so the fields are replaced, and the originals are kept here.
+   */
   const fields = new WeakMap<object, Record<"onStart" | "onStop", ActivationHooks["onStart"]>>();
 
   async function onStart(this: Instance): Promise<void> {
@@ -60,7 +63,10 @@ export function activationClass(
   return Hosted as unknown as ActorClass;
 }
 
-/** Returns a function that warns once if an actor has the stop hook of Orleans and Dapr, as a method or as a field. */
+/**
+ * Returns a function that warns once if an actor defines `onDeactivate`, as a method or as a field. That is the stop
+ * hook of Orleans and Dapr, which Rollcall never calls.
+ */
 function warnOfForeignHook(actor: ActorClass, logger: Logger): (owner: object) => void {
   let isDone = methodTable(actor).methods.has("onDeactivate");
   return (owner) => {

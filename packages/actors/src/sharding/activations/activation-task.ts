@@ -1,7 +1,7 @@
 import { detached } from "@rollcall/core";
 import { inScope, type OutputScope, outputScope } from "../../kernel/index.js";
 
-/** The instance of a worker. */
+/** What an `ActivationTask` needs from the `Activation` of the worker whose `run` it executes. */
 interface TaskOwner {
   task: ActivationTask | undefined;
   readonly stored: { runTimer(callback: () => unknown): void } | undefined;
@@ -13,20 +13,21 @@ interface TaskOwner {
 
 /** How a task has ended. */
 export interface TaskEnd {
-  /** Whether it had been told to stop. */
+  /** Whether the task had been told to stop, through its signal, before it ended. */
   readonly wasAborted: boolean;
-  /** Undefined if it has returned, or was given up. */
+  /** What the task threw. Undefined if the task returned normally, or the node stopped waiting for it. */
   readonly thrown?: { readonly error: unknown };
 }
 
 /**
- * Work of an instance outside its mailbox. The instance is not idle meanwhile, and does not stop before the work has.
+ * Runs work of an instance outside its mailbox, such as `run` of a worker, with a signal that aborts the work. The
+ * instance is not idle meanwhile, and its stop waits until the work has ended.
  */
 export class ActivationTask {
   readonly #controller = new AbortController();
   readonly #activation: TaskOwner;
   readonly #onEnd: (end: TaskEnd) => void;
-  /** Undefined without a storage. */
+  /** The scope that holds the task's messages back until its writes are stored. Undefined without a storage. */
   #scope: OutputScope | undefined;
   #over: PromiseWithResolvers<void> | undefined;
 
@@ -54,7 +55,7 @@ export class ActivationTask {
     detached(() => inScope(this.#scope, () => this.#controller.abort()));
   }
 
-  /** Resolves when the work has ended, or was given up. */
+  /** Aborts the signal of the work. Resolves when the work has ended, or the node has stopped waiting for it. */
   stop(): Promise<void> {
     this.#over ??= Promise.withResolvers();
     this.abort();

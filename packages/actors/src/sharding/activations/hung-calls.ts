@@ -10,7 +10,7 @@ import type { Activation, ActivationHost } from "./activation.js";
  */
 export class HungCalls {
   readonly #host: ActivationHost;
-  /** The actors that have a timer. */
+  /** The actors for which a timer already watches a hanging call, so that none gets a second timer. */
   readonly #watched = new WeakSet<Activation>();
   readonly #reported = new WeakSet<Delivery>();
   #warnedAt = -Infinity;

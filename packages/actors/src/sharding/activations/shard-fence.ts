@@ -3,10 +3,14 @@ import type { Activation, ActivationHost } from "./activation.js";
 
 /** How long actors wait for the members to confirm a new fence, in milliseconds. Then they start with the old one. */
 const PATIENCE_MS = 1_000;
-/** For this long after a renewal, a failed start is not blamed on the fence. In milliseconds. */
+/**
+ * For this long after a shard has renewed its fence, a failed start is not blamed on an outdated fence. In
+ * milliseconds.
+ */
 const FRESH_MS = 5_000;
 /**
- * Maximum number of actors whose fence is in doubt. With more, the shard renews its fence without waiting for a call.
+ * How many actors of a shard may be noted as needing a new fence before their next start. With more, the shard renews
+ * its fence at once, without waiting for a call.
  */
 const MAX_DOUBTED = 32;
 
@@ -17,16 +21,16 @@ export interface FencedShard {
 }
 
 /**
- * Confirms that this node still owns a shard, and gets it a new fence.
+ * Confirms that this node still owns a shard, and gets the shard a new fence (fencing token).
  *
  * After a partition in which both sides went on, the storage can have a higher fence than the side that remains. An
  * actor whose write is refused stops itself, or fails to start. So the fence is *in doubt* when an actor that has read
- * it ends in that way, and the next instance of that actor waits for a new one.
+ * the fence ends in that way, and the next instance of that actor waits for a new fence.
  */
 export class ShardFence {
   readonly #shard: FencedShard;
   #doubted: Set<string> | undefined;
-  /** The actors that wait for the renewal in progress. */
+  /** The names of the actors that may not start before the renewal of the fence that is in progress has ended. */
   #renewing: ReadonlySet<string> | undefined;
   #renewedAt = Number.NEGATIVE_INFINITY;
   #waiting: ((isOwner: boolean) => void)[] | undefined;
@@ -39,7 +43,10 @@ export class ShardFence {
     return (this.#doubted ?? this.#renewing ?? this.#waiting) === undefined;
   }
 
-  /** Resolves with true when all members have granted a new claim, and with false if the shard stops before. */
+  /**
+   * Checks that this node still owns the shard, by claiming it again. Resolves with true when all members have granted
+   * that claim, and with false if the shard stops before.
+   */
   confirm(needsFence: boolean): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiting ??= [];
@@ -60,14 +67,17 @@ export class ShardFence {
     for (const resolve of waiting) resolve(isOwner);
   }
 
-  /** Whether an actor that could not start gets another attempt, with a new fence, before its calls fail. */
+  /**
+   * Whether an outdated fence may be why an actor could not start. The actor then gets another attempt, with a new
+   * fence, before its calls fail.
+   */
   mayBeToBlame(activation: Activation | undefined): boolean {
     const { clock, fences } = this.#shard.host.services.node;
     if (activation?.cell.fence === undefined || (fences?.downs?.() ?? 0) === 0) return false;
     return activation.fence !== this.#shard.machine.fence || clock.now() >= this.#renewedAt + FRESH_MS;
   }
 
-  /** @deprecated Kept for earlier releases. */
+  /** @deprecated Use {@link renewBefore}, which this calls. Kept for earlier releases. */
   doubt(name: string): void {
     this.renewBefore(name);
   }
@@ -78,7 +88,10 @@ export class ShardFence {
     if (this.#doubted.add(name).size > MAX_DOUBTED) void this.#renew();
   }
 
-  /** Whether an actor has to wait for a new fence. The shard is updated when it has one. */
+  /**
+   * Whether an actor has to wait for a new fence before it starts. Begins the renewal, which updates the shard when
+   * done.
+   */
   delays(name: string): boolean {
     if (this.#doubted?.has(name)) void this.#renew();
     return this.#doubted?.has(name) === true || this.#renewing?.has(name) === true;

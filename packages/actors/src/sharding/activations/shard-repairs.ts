@@ -2,7 +2,7 @@ import { sleep } from "@rollcall/core";
 import { Refusal, titleOf } from "../../kernel/index.js";
 import type { Activation, ActivationHost } from "./activation.js";
 
-/** How long a repair waits for the call or hook in progress, in milliseconds. */
+/** How long a repair waits for its actor to finish the call or hook in progress and stop, in milliseconds. */
 const STOP_MS = 3_000;
 
 export interface RepairedShard {
@@ -11,10 +11,13 @@ export interface RepairedShard {
   readonly calls: { release(name: string): void };
 }
 
-/** Keeps single actors of a shard stopped while an operator changes what they have left. Their calls wait meanwhile. */
+/**
+ * Keeps single actors of a shard stopped while an operator's repair changes their stored or passivated state. The calls
+ * of such an actor wait meanwhile.
+ */
 export class ShardRepairs {
   readonly #shard: RepairedShard;
-  /** By actor, the end of its last repair. */
+  /** For each actor under repair, a promise that resolves when its last queued repair has ended. */
   readonly #ends = new Map<string, Promise<unknown>>();
 
   constructor(shard: RepairedShard) {
@@ -45,7 +48,9 @@ export class ShardRepairs {
     return result;
   }
 
-  /** @returns whether the actor ran */
+  /**
+   * Stops an actor for a repair. With `force`, gives it up if it does not stop in time. @returns whether it was running
+   */
   async #stop(name: string, force: boolean): Promise<boolean> {
     const { host, residents: activations } = this.#shard;
     const activation = activations.get(name);

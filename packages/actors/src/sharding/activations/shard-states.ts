@@ -7,17 +7,26 @@ import type { OwnershipProtocol } from "../grants/ownership-protocol.js";
 
 /** Default maximum size of a singleton's state, in bytes. */
 const MAX_STATE_BYTES = 64 * 1024 * 1024;
-/** Among the states of a shard, the entry that has their ages. No actor has this name. */
+/**
+ * The reserved key in a shard's packed states under which their ages travel, so that they expire on time on the next
+ * owner. No actor has this name.
+ */
 const AGES = "";
 /**
- * The entry that has the alarms of a shard. The state of a singleton with alarms is an object with this key and
- * `state`.
+ * The reserved key in a shard's packed states under which its alarms travel. The packed state of a singleton with
+ * alarms is an object with this key and `state`.
  */
 const ALARMS = "$rollcall.alarms";
-/** The entry that has the identity of the store whose records go with the states. */
+/**
+ * The reserved key in a shard's packed states that names the database which the actors used. The next owner drops the
+ * states if it has another database.
+ */
 const STORE = "$rollcall.store";
 
-/** The database from which actors were loaded, and how often this node had seen it go back in time. */
+/**
+ * The database from which actors were loaded, and how often this node had seen it go back in time, as after a restore.
+ * States from `onPassivate` are dropped when either changes.
+ */
 interface StoreEpoch {
   readonly id: string | undefined;
   readonly rollbacks: number;
@@ -31,7 +40,7 @@ export interface ShardStatesHost {
   readonly storeEpoch?: StoreEpoch | undefined;
 }
 
-/** A state that this node cannot decode. It moves on unchanged. */
+/** Stands in for a handed-over state that this node cannot decode. The state moves on unchanged to the next owner. */
 class Unreadable {
   /** The packed state, or a value whose registered types are still encoded. */
   readonly content: { readonly bytes: Uint8Array } | { readonly value: unknown };
@@ -44,8 +53,9 @@ class Unreadable {
 }
 
 /**
- * The states that the actors of one shard have left. Between nodes, the state of a singleton travels as its value, and
- * the states of entities travel as a Map.
+ * Holds the states that the actors of one shard have returned from `onPassivate`, until their next instances start. It
+ * also packs them for the next owner: the state of a singleton travels as its value, and the states of entities travel
+ * as a Map.
  */
 export class ShardStates {
   /** Why a state cannot be read or sent. */
@@ -53,7 +63,7 @@ export class ShardStates {
   readonly alarms = new ShardAlarms();
   readonly #host: ShardStatesHost;
   #states = new Map<string, unknown>();
-  /** When each state was left, earliest first. Only if states expire. */
+  /** When each actor left its state at passivation, earliest first. Kept only if the type has `expireMs`. */
   #leftAt: Map<string, number> | undefined;
   #epoch: StoreEpoch | undefined;
 
@@ -82,7 +92,11 @@ export class ShardStates {
     return !(this.#states.get(name) instanceof Unreadable);
   }
 
-  /** @throws ActorError `UNDECODABLE` if this node cannot read the state */
+  /**
+   * The state that the last instance of an actor has left, for `onActivate` of the next instance.
+   *
+   * @throws ActorError `UNDECODABLE` if this node cannot read the state
+   */
   get(name: string): unknown {
     const state = this.#states.get(name);
     if (!(state instanceof Unreadable)) return state;
@@ -106,8 +120,8 @@ export class ShardStates {
   }
 
   /**
-   * Deletes the states from before a restore of the store. `onActivate` could write them over the restored
-   * records.
+   * Deletes the passivated states if the store was restored or replaced since they were left. `onActivate` could
+   * otherwise write them over the restored records.
    */
   dropOutdated(): void {
     const [then, now] = [this.#epoch, this.#host.storeEpoch];
@@ -115,7 +129,7 @@ export class ShardStates {
     if ((then.id ?? now.id) !== now.id || then.rollbacks !== now.rollbacks) this.lose([...this.names]);
   }
 
-  /** Deletes the states whose time is up, except for those of actors that are starting. */
+  /** Deletes the states that are older than `expireMs`, except for the states of actors that are starting. */
   expire(starting: { has(name: string): boolean }): void {
     if (this.#leftAt === undefined) return;
     const { services, type } = this.#host;
@@ -157,9 +171,10 @@ export class ShardStates {
   }
 
   /**
-   * Removes all states, and returns them for the next owner.
+   * Removes all states from the shard, and returns them encoded for the next owner.
    *
-   * @param mustMove whether states that cannot be sent are lost. Otherwise all stay, and the result is undefined
+   * @param mustMove whether states that cannot be sent are dropped. Otherwise such a state makes all states stay, and
+   * the result is undefined
    */
   pack(mustMove: boolean): Uint8Array | undefined {
     const { protocol, services, type } = this.#host;
@@ -208,7 +223,8 @@ export class ShardStates {
       if (state instanceof Unreadable && "bytes" in state.content) return state.content.bytes;
       if (store !== undefined) return packSingle(services, { [ALARMS]: new Map(), state, [STORE]: store });
       if (alarms !== undefined && !this.#losesAlarms()) return packSingle(services, { [ALARMS]: alarms, state });
-      // Wrap a state that has this field itself, because a node of an earlier release would take it for the wrapper.
+      // Wrap a state that has the key `ALARMS` itself, because a node of an earlier release would take it for the
+      // wrapper.
       const isWrapped = Object.hasOwn(Object(state), ALARMS) && !this.#hasHostWithout("storage");
       return packSingle(services, isWrapped ? { [ALARMS]: new Map(), state } : state);
     }
@@ -264,7 +280,10 @@ export class ShardStates {
     return states;
   }
 
-  /** Tries a state as it is sent among others. A lone surrogate in any of them makes the encoder look at all again. */
+  /**
+   * Whether the state of one actor can be encoded, to find the states that keep a shard from moving. The test adds a
+   * lone surrogate, because one in any state of the shard makes the encoder look at all states again.
+   */
   #canPack(name: string): boolean {
     try {
       this.#host.services.codec.packStates(new Map([[name, sendable(this.#states.get(name))]]).set(AGES, "\ud800"));
@@ -276,7 +295,8 @@ export class ShardStates {
 }
 
 function singleStates(name: string, value: unknown): Map<string, unknown> {
-  // Nodes of earlier releases do not wrap a state that has this field itself. No parsed JSON has a Map there.
+  // Recognise the wrapper by the Map under `ALARMS`. Nodes of earlier releases do not wrap a state that has this key
+  // itself, but no parsed JSON has a Map there.
   if (!(Object(value)[ALARMS] instanceof Map)) return new Map([[name, value]]);
   const { state, ...entries } = value as Record<string, unknown>;
   const states = new Map(Object.entries(entries));
@@ -294,7 +314,10 @@ export function countStates(services: ActorServices, bytes: Uint8Array): number 
   return names.difference(new Set([AGES, ALARMS, STORE])).size;
 }
 
-/** Whether packed states were left by actors with a store. So a node can tell that for a type that it does not host. */
+/**
+ * Whether the packed states of a shard were left by actors with a store. It reads that from the bytes, so it also works
+ * for a type that this node does not host.
+ */
 export function hasStoreMark(services: ActorServices, bytes: Uint8Array): boolean {
   try {
     const value = services.codec.unpackState(bytes, true);
@@ -314,7 +337,11 @@ function encodedStates(services: ActorServices, bytes: Uint8Array): Map<string, 
   }
 }
 
-/** @throws Error if the state of a singleton cannot be sent, or is too large */
+/**
+ * Encodes the state of a singleton for a handover.
+ *
+ * @throws Error if the state cannot be sent, or is too large
+ */
 export function packSingle(services: ActorServices, state: unknown): Uint8Array {
   const bytes = services.pack(state);
   const { maxStateBytes = MAX_STATE_BYTES } = services.node.singletons;

@@ -1,3 +1,13 @@
+/**
+ * The contract between sharding and the kinds of actors that are built on it: singletons, entities and workers.
+ *
+ * All kinds need the same claims, handovers and hooks. They differ in how many shards they have, and in who should own
+ * each. So a kind describes each hosted type as a {@link ShardType}, and sharding imports no kind. `choose` is only
+ * this node's opinion: nodes may disagree for a while, and the grants keep a shard from running twice meanwhile. The
+ * result of `choices` has to change whenever a result of `choose` does, or the shards are not reviewed.
+ *
+ * `type-options.ts` has the options that all kinds share, and the rules that check them.
+ */
 import type { ActorClass, SpawnOptions } from "../../kernel/index.js";
 import type { ShardStorage } from "../../storage/index.js";
 import type { OwnershipLimits } from "./type-options.js";
@@ -8,30 +18,42 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly slots: number;
   readonly actor: ActorClass;
   readonly spawn: Omit<SpawnOptions, "name">;
-  /** The arguments of the constructor, the shard, and the details for logs, by the name of an actor. */
+  /** Returns the arguments for the constructor of the actor with this name. */
   readonly argsOf: (name: string) => readonly unknown[];
+  /** Returns the number of the shard that an actor belongs to. */
   readonly slotOf: (name: string) => number;
+  /** Returns the fields that identify an actor in a log entry. */
   readonly about: (name: string) => object;
   /** The node that should own a shard. */
   readonly choose: (shard: number) => string | undefined;
-  /** Identifies the results of `choose`. Called before each decision, and may call `review` of the group. */
+  /**
+   * Returns a value that changes whenever `choose` may give other results, so that the group can skip needless reviews.
+   * It is called before each decision, and may call `review` of the group.
+   */
   readonly choices: () => unknown;
-  /** Whether another node can take shards. If not, no move waits for the members. */
+  /** Whether another host could take the shards of this node. If not, no move is delayed for a silent member. */
   readonly hasSuccessor?: () => boolean;
-  /** @internal Whether a host rests. Its shards serve no calls, so they all move at once. */
+  /**
+   * @internal Whether a host is cordoned: it rests because it cannot use its store. Its shards serve no calls, so this
+   * node takes them all at once, and not a few at a time.
+   */
   readonly isResting?: (nodeId: string) => boolean;
-  /** @internal Whether a resting host has said that these shards need no grant from it. */
+  /**
+   * @internal Whether a cordoned host has advertised that no code runs in these shards any more. This node can then
+   * start them without the grant of that host.
+   */
   readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
-  /** @internal See `Host.drain`. */
+  /** @internal Stops offering to own shards ahead of a shutdown, if another host stays. See `Host.drain`. */
   readonly drain?: (hasSuccessor: boolean) => void;
-  /** Set if the only shard has one actor, which starts without a call. */
+  /** Set for a singleton: the type has one shard with one actor, which starts without a call. */
   readonly single?: SingleActor;
-  /** Set if the actors are workers, which have a task. */
+  /** Set if the actors are workers, whose `run` works in the background. Connects the shards to their supervisor. */
   readonly workers?: ShardWorkers | undefined;
   /** Called when an actor starts, before it counts as running. */
   readonly onStart?: (activation: Activation) => void;
   /**
-   * Called with the shards that stay on this node although `choose` names another one. Their calls have to come here.
+   * Called with the shards that stay on this node for now, although `choose` names another node. The kind has to make
+   * callers send their calls for those shards to this node.
    */
   readonly onKept?: (shards: ReadonlySet<number>) => void;
   /**
@@ -41,28 +63,31 @@ export interface ShardType<Activation> extends OwnershipLimits {
   readonly mayKeep?: () => boolean;
   /** Whether this node claims the shards that no call waits for. Default: true. */
   readonly mayClaim?: () => boolean;
-  /** Without it, actors have neither values nor alarms. */
+  /** How the actors of the type are stored. Without it, actors have neither stored values nor alarms. */
   readonly storage?: ShardStorage | undefined;
-  /** Time after which the state of an actor that does not run is deleted, in milliseconds. Default: never. */
+  /** How long the state from `onPassivate` is kept while its actor does not run, in milliseconds. Default: for ever. */
   readonly expireMs?: number | undefined;
 }
 
 export interface ShardWorkers {
-  /** A shard may have opened or closed, or have another owner. */
+  /** Tells the supervisor of the workers that a shard may have opened or closed, or have another owner. */
   readonly settled: (shard: number) => void;
   /** @internal Whether the present run of a worker will end by itself. Without a name: whether a new run would. */
   readonly willFinish?: (name?: string) => boolean;
-  /** Whether the supervisor refers to the shard. */
+  /** Whether the supervisor of the workers holds a reference to the shard. Such a shard must keep its own object. */
   readonly isInUse?: (shard: number) => boolean;
 }
 
 export interface SingleActor {
   readonly name: string;
-  /** The actor begins or ceases to accept calls. */
+  /** Called when the singleton's instance begins or ceases to accept calls. */
   readonly onServing: (isServing: boolean) => void;
-  /** The actor could not start, and its store is not to blame. */
+  /** Called when the singleton's instance could not start, unless its store is to blame. */
   readonly onFailedStart?: () => void;
-  /** See `OwnershipMachineContext.mayHideState`. */
+  /**
+   * Whether a member of an older release may hold the singleton's state without saying so in its grant. See
+   * `OwnershipMachineContext.mayHideState`.
+   */
   readonly mayHideState: () => boolean;
   /** Whether the actor is a job with a run that a planned move or a shutdown has to wait for. */
   readonly hasRun?: () => boolean;

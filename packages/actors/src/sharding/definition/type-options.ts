@@ -54,12 +54,17 @@ export const STORAGE_RULES = Object.freeze({
   receiptLifetimeMs: optionRule.between(60_000, 10 * 365 * 86_400_000),
 });
 
-/** The options of storage among those of a type. */
+/** Picks the options that concern storage out of all options of a type. */
 export function storageOptionsOf(options: HostStorageOptions): HostStorageOptions {
   return Object.fromEntries(Object.keys(STORAGE_RULES).map((name) => [name, options[name as keyof StorageOptions]]));
 }
 
-/** @param owner the type or job, for the message @throws ActorError `INVALID_OPTION` */
+/**
+ * Resolves the option `store` of a type or job: `true` stands for the store of the backend.
+ *
+ * @param owner the type or job, for the message
+ * @throws ActorError `INVALID_OPTION` if `store` is true, and no backend has a store
+ */
 export function storeOf(
   owner: string,
   store: HostStorageOptions["store"],

@@ -20,7 +20,7 @@ export function toWire(message: HandoverMessage): unknown[] {
   return kind === "part" ? [...head, message.offset, message.size, message.bytes] : head;
 }
 
-/** @throws Error if the value is not a valid message */
+/** Decodes a handover message from another node. @throws Error if the value is not a valid message */
 export function fromWire(wire: unknown): HandoverMessage {
   const [index, name, generation, offset, size, bytes] = list(wire);
   const kind = KINDS[index as number];

@@ -1,7 +1,27 @@
+/**
+ * Carries the states that `onPassivate` has returned from one node to another.
+ *
+ * A state exists only in memory, can be larger than a message, and either node can fail during the transfer. So the
+ * receiver pulls the state in parts, and the holder gives it up only when the receiver has them all:
+ *
+ *     holder                  receiver
+ *     offer    ------------>             only if the holder leaves
+ *              <------------  fetch      once for each part
+ *     part     ------------>
+ *              <------------  take       the receiver has all parts
+ *     taken    ------------>             the holder has deleted its copy
+ *
+ * The receiver repeats each request until it has a response. It may use the state only after `taken`, or when the
+ * holder is gone, so that two nodes do not start from the same state. `handover-message.ts` encodes the messages, and
+ * `grants/one-owner.ts` says how the next owner finds the holder.
+ */
 import type { Clock, Timer } from "@rollcall/core";
 import { fromWire, type HandoverMessage, toWire } from "./handover-message.js";
 
-/** Factor of `retryMs` that gives a node's time to begin or continue a fetch. */
+/**
+ * How long a node that was offered a state has to begin or continue its fetch, as a multiple of `retryMs`. The state is
+ * then offered to the next node.
+ */
 const TIMEOUT_FACTOR = 2;
 
 /** The state that an instance left for its successor. */
@@ -19,9 +39,14 @@ export interface HandoverStatesContext {
   /** Maximum size of a state's part in one message, in bytes. */
   readonly partBytes: number;
   readonly onProgress: () => void;
-  /** A fetch has ended: the state is on this node, or the other node did not hold it any more. */
+  /**
+   * Called when a fetch has ended. `isHere` is true if the state is on this node now, and false if the fetch came to
+   * nothing, as when the other node did not hold the state any more.
+   */
   readonly onPulled: (name: string, isHere: boolean) => void;
-  /** @internal Called before a fetched state counts as being on this node. */
+  /**
+   * @internal Called when all parts of a state have been fetched, just before the state counts as being on this node.
+   */
   readonly onArriving?: (name: string) => void;
 }
 
@@ -38,7 +63,7 @@ interface Pull {
 
 /** Nodes that can take a state from a leaving node. */
 export interface Recipients {
-  /** In the order in which to ask them. */
+  /** Ids of the nodes to which the state is offered, in the order in which to ask them. */
   readonly nodes: readonly string[];
   /** Whether another node will fetch the state without an offer. */
   readonly isExpected: boolean;
@@ -46,10 +71,10 @@ export interface Recipients {
   readonly isPatient?: boolean;
 }
 
-/** A state that this node offers to others because it leaves. */
+/** The progress of finding a node that takes one state, which this node offers because it leaves. */
 interface Offer {
   readonly declined: Set<string>;
-  /** Nodes that have not responded in time. */
+  /** Nodes that have not responded to the offer in time. The state is offered to other nodes first. */
   readonly silent: Set<string>;
   to: string | undefined;
   timer: Timer | undefined;
@@ -69,10 +94,16 @@ interface Offer {
 export class HandoverStates {
   readonly #context: HandoverStatesContext;
   readonly #held = new Map<string, HandoverState>();
-  /** Number of states that have left this node, by name, and where the last one went. */
+  /**
+   * By the name of a state: how often this node has passed such a state on, and the receiver and generation of the last
+   * one. Grants report the count, and a repeated `take` is confirmed from the other two.
+   */
   readonly #given = new Map<string, { readonly moves: number; readonly to: string; readonly generation: number }>();
   readonly #pulls = new Map<string, Pull>();
-  /** By name, the first fetch that has all parts and waits for the confirmation. */
+  /**
+   * The fetches that have all parts, and wait for the holder to confirm that it has given the state up. By the name of
+   * the state; only the first such fetch of each name.
+   */
   readonly #arriving = new Map<string, Pull>();
   readonly #offers = new Map<string, Offer>();
   #isLeaving = false;
@@ -102,7 +133,10 @@ export class HandoverStates {
     return this.#arriving.has(name);
   }
 
-  /** Number of states of this name that have left the node. Shows whether a state moved between two checks. */
+  /**
+   * How often this node has passed a state of this name to another node. Shows whether a state moved between two
+   * checks.
+   */
   moves(name: string): number {
     return this.#given.get(name)?.moves ?? 0;
   }
@@ -112,7 +146,7 @@ export class HandoverStates {
     return this.#held.has(name) || this.#arriving.has(name) || this.#given.has(name);
   }
 
-  /** All names of which {@link knows} holds. */
+  /** The names of all states that this node has, or has passed on: those for which {@link knows} is true. */
   get knownNames(): readonly string[] {
     return [...this.names, ...this.#given.keys()];
   }
@@ -170,7 +204,7 @@ export class HandoverStates {
     this.close();
   }
 
-  /** @throws Error if the value is not a valid message */
+  /** Handles a handover message from another node. @throws Error if the value is not a valid message */
   receive(from: string, wire: unknown): void {
     const message = fromWire(wire);
     const { generation, kind, name } = message;

@@ -4,11 +4,12 @@ import { describeCauses, type GroupWatcher, isStoreRefusal, movingWork } from ".
 import { NewerFormatError } from "../../storage/index.js";
 import type { EntityFailure } from "./entity-operations.js";
 
-/** Number of actors whose last error is kept, and the same for each kind of trouble. */
+/** Bounds the memory for failures: the last error is kept for this many actors, and so is each kind of trouble. */
 const REMEMBERED = 1_000;
-/** Number of actors that are named for each kind. */
+/** How many actors `explain()` names for each kind of trouble. */
 const NAMED = 4;
 
+/** An entity that has had trouble lately, as `explain()` reports it. */
 export interface TroubledKey {
   readonly key: string;
   /**
@@ -17,17 +18,20 @@ export interface TroubledKey {
    * - `alarm`: its `onAlarm` throws
    */
   readonly kind: "start" | "laterState" | "overloaded" | "slow" | "alarm";
-  /** The method or hook, and its error. */
+  /** The method or hook in which the trouble occurred. `message` is the message of its error, or empty without one. */
   readonly during: string;
   readonly message: string;
-  /** How often it has happened to this key, and to how many keys, up to 1,000. */
+  /** How often this kind of trouble has happened to this key. `keys` is how many keys have it, up to 1,000. */
   readonly times: number;
   readonly keys: number;
 }
 
 type Kind = TroubledKey["kind"];
 
-/** How long a trouble counts after it was last seen, in milliseconds. The pauses of a failing alarm reach a minute. */
+/**
+ * How long each kind of trouble is still reported after it was last seen, in milliseconds. A failing alarm is kept
+ * longest, because the pauses between its attempts reach a minute.
+ */
 const LASTS_MS: Readonly<Record<Kind, number>> = {
   laterState: 60_000,
   start: 60_000,
@@ -43,7 +47,10 @@ interface Entry {
   readonly times: number;
 }
 
-/** What goes wrong with single actors of one type on this node, in bounded memory. */
+/**
+ * Records what goes wrong with single actors of one type on this node, in bounded memory: the last error of each actor
+ * for `inspect`, and *troubles* such as failed starts or overload for `explain()`.
+ */
 export class ActorFailures implements GroupWatcher {
   readonly #clock: Clock;
   /** The last error of each actor. This map and the maps of `#troubles` are ordered from oldest to latest. */
@@ -92,7 +99,7 @@ export class ActorFailures implements GroupWatcher {
     );
   }
 
-  /** @param kinds default: all */
+  /** Stops reporting troubles of an actor, because they are over. @param kinds the kinds that are over. Default: all */
   end(name: string, kinds: Iterable<Kind> = this.#troubles.keys()): void {
     for (const kind of kinds) this.#troubles.get(kind)?.delete(name);
   }
@@ -108,7 +115,11 @@ export class ActorFailures implements GroupWatcher {
     return entry && { during: entry.during, message: entry.message, agoMs: Math.round(this.#clock.now() - entry.at) };
   }
 
-  /** For each kind, the actors that had it most often. @param keyOf undefined for an actor that has moved away */
+  /**
+   * Lists, for each kind of trouble, the actors that have had it most often.
+   *
+   * @param keyOf returns the key of an actor, or undefined for an actor that has moved away
+   */
   explain(keyOf: (name: string) => string | undefined): TroubledKey[] {
     const now = this.#clock.now();
     return [...this.#troubles].flatMap(([kind, entries]) => {

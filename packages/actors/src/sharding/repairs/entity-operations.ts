@@ -1,9 +1,23 @@
-/** Declared here, because the management offers these functions without loading the entities. */
+/**
+ * What an operator can see of a single entity, and which repairs the operator can ask for.
+ *
+ * One key can be stuck while its node is healthy, for example with a record that cannot be read. A direct change in the
+ * database would race with the running instance. So each operation goes to the owner of the key, as a call does, and a
+ * repair stops the entity before it changes anything (`activations/shard-repairs.ts`). `actor-failures.ts` records
+ * which keys are in trouble.
+ *
+ * The entities implement these interfaces. They are declared here, because the management package offers the operations
+ * without loading the entities.
+ */
 import type { ActorServices, SectionsInspection } from "../../kernel/index.js";
 
 /** Looks at one entity, and repairs it. Each function asks the owner of the key, and fails like a call. */
 export interface EntityOperations {
-  /** Does not start the entity. @throws ActorError `INVALID_OPTION` for `values` unless the type has `exposeValues` */
+  /**
+   * Describes an entity without starting it.
+   *
+   * @throws ActorError `INVALID_OPTION` for `values` unless the type has `exposeValues`
+   */
   inspect(key: string, options?: { readonly values?: boolean | undefined }): Promise<EntityInspection>;
   /** Stops the entity, so that its next call or alarm loads it again. @returns whether it ran */
   restart(key: string, options?: RepairOptions): Promise<boolean>;
@@ -54,50 +68,56 @@ export interface RepairOptions {
 export interface EntityInspection extends SectionsInspection {
   readonly type: string;
   readonly key: string;
-  /** As `system@host:port#id`. */
+  /** The node that owns the key, as `system@host:port#id`. */
   readonly owner: string;
-  /** `passivated`: it does not run, and has left something. `absent`: it has not. `unknown`: see `problem`. */
+  /**
+   * Where the entity is in its life. `passivated`: it does not run, but has left a state or a record. `absent`: it does
+   * not run, and has left nothing. `unknown`: see `problem`.
+   */
   readonly status: "starting" | "running" | "stopping" | "passivated" | "absent" | "unknown";
-  /** Calls in its mailbox, or that wait for its next instance. */
+  /** Number of calls that wait in the entity's mailbox, or for its next instance. */
   readonly waitingCalls: number;
   /** The call or hook in progress; of a reentrant entity, the latest. */
   readonly call?: { readonly method: string; readonly runningMs: number } | undefined;
   readonly openStreams: number;
   /** The last error of a call, an alarm or a start on this owner, which remembers those of 1,000 keys. */
   readonly lastError?: EntityFailure | undefined;
-  /** The size of its stored values. Absent without a store. */
+  /** The size of the entity's stored values, in bytes. Absent without a store. */
   readonly bytes?: number | undefined;
-  /** Earliest first. */
+  /** The alarms that the entity has set, earliest first. */
   readonly alarms: readonly InspectedAlarm[];
-  /** Why its record cannot be loaded or read. */
+  /** Why the entity's record cannot be loaded or read. */
   readonly problem?: string | undefined;
-  /** In their stored form, which is JSON. Only on request. */
+  /** The entity's stored values, in their stored form, which is JSON. Only if `inspect` was asked for `values`. */
   readonly values?: Readonly<Record<string, unknown>> | undefined;
 }
 
 export interface EntityFailure {
-  /** A method, `onAlarm`, `start`, or `commit`. */
+  /** What the entity was doing when it failed: the name of a method, `onAlarm`, `start`, or `commit`. */
   readonly during: string;
   readonly message: string;
   readonly agoMs: number;
 }
 
-/** Times are milliseconds since 1970. */
+/** An alarm of an entity, as `inspect` shows it. Times are milliseconds since 1970. */
 export interface InspectedAlarm {
   readonly name: string;
   readonly at: number;
   /** Number of attempts that have begun and not succeeded. */
   readonly attempts: number;
-  /** Later than `at` after an attempt. */
+  /** When the next attempt of the alarm is due. Later than `at` once an attempt has been made. */
   readonly nextAt: number;
-  /** Set for a task: its name, and for how long it has been running, in milliseconds. */
+  /** Set if the alarm stands for a task: the task's name, and for how long it has been running, in milliseconds. */
   readonly task?: { readonly name: string; readonly runningMs?: number | undefined };
 }
 
-/** An inspection on its way to another node. */
+/** The form in which an inspection travels to another node. `valuesJson` replaces `values` that cannot be sent. */
 export type SentInspection = EntityInspection & { readonly valuesJson?: string };
 
-/** A stored value can have the name `__proto__`, which nodes refuse as a key. The values then travel as JSON. */
+/**
+ * Prepares an inspection for sending to another node. A stored value can have the name `__proto__`, which nodes refuse
+ * as a key. The values then travel as JSON.
+ */
 export function toSentInspection(inspection: EntityInspection): SentInspection {
   const { values = {}, ...rest } = inspection;
   return Object.hasOwn(values, "__proto__") ? { ...rest, valuesJson: JSON.stringify(values) } : inspection;
@@ -107,10 +127,13 @@ export function fromSentInspection({ valuesJson, ...inspection }: SentInspection
   return valuesJson === undefined ? inspection : { ...inspection, values: JSON.parse(valuesJson) };
 }
 
-/** A type that a node hosts or calls. */
+/** What the tools of operators can do with a type of entities that this node hosts or calls. */
 export interface OperatedType {
   readonly operations: EntityOperations & SendOperations;
-  /** Calls of the distributed methods by name, without those that return streams. */
+  /**
+   * Functions that call the type's distributed methods on a key, by method name. Methods that return streams are left
+   * out.
+   */
   readonly methods?: Map<string, (key: string, args: readonly unknown[]) => Promise<unknown>>;
   /** The keys with the most stored bytes, of those that this node has loaded and still owns. */
   largest(): readonly (readonly [key: string, bytes: number])[];
@@ -123,12 +146,15 @@ declare module "../../kernel/index.js" {
   }
 }
 
-/** The types by name, for other packages, which do not see `services.shared`. */
+/**
+ * The entity types that operators can inspect and repair through this node, by name. For other packages, which do not
+ * see `services.shared`.
+ */
 export function operatedTypes(services: ActorServices): Map<string, OperatedType> {
   return services.shared.operatedTypes;
 }
 
-/** The key under which the nodes that host a type advertise that. */
+/** The key of the gossiped tag with which a node offers to own shards of an entity type. */
 export function hostsKey(type: string): string {
   return `$entities/${type}`;
 }

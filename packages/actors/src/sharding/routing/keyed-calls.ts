@@ -13,7 +13,10 @@ import {
   snapshot,
 } from "../../kernel/index.js";
 
-/** Transient failures, which the next owner or commit can mend. Overload is not listed: a retry would make it worse. */
+/**
+ * The errors after which a call with an `idempotencyKey` is repeated, because the next owner or the next commit can
+ * succeed. Overload is not listed: a retry would make it worse.
+ */
 const TRANSIENT_CODES: ReadonlySet<ActorErrorCode> = new Set([
   "NODE_DOWN",
   "NOT_CONFIRMED",
@@ -45,8 +48,8 @@ export async function repeatKeyed(
       const isPassing =
         isActorError(error) && TRANSIENT_CODES.has(error.code) && !hasCommitted(error) && !signal?.aborted;
       mayHaveRun ||= !isSafeToRepeat(error);
-      // Prefer an earlier failure to a timeout. The last attempt has only the rest of the time, so its timeout says
-      // less.
+      // Report an earlier failure in preference to a timeout. The last attempt had only the remaining time, so its
+      // timeout says less about the cause.
       reason = isPassing && error.code === "TIMED_OUT" ? (reason ?? error) : error;
       if (!isPassing || clock.now() + pauseMs >= until) throw mayHaveRun ? begun(reason) : reason;
       await sleep(clock, pauseMs, signal);

@@ -1,3 +1,15 @@
+/**
+ * The caller's side of a move: lets a reference keep working while its actor changes nodes.
+ *
+ * A caller learns of a move late, so a call can reach a node that no longer has the actor. That node refuses the call,
+ * and the caller sends it again when it knows the next *place*: an object that stands for where the actors are now. Two
+ * things have to stay true. A call is repeated only if it is certain that no instance has handled it, and a repeated
+ * call is never overtaken by a later call of this node.
+ *
+ * The kinds say where the actors are, by implementing {@link MovingPlace}. `keyed-calls.ts` has the exception to the
+ * first rule: a call with an `idempotencyKey` is repeated even if it may have run. The owner's side is in
+ * `activations/shard-calls.ts`.
+ */
 import { limitWait, type OwnerGuard } from "@rollcall/membership/internal";
 import {
   type ActorCall,
@@ -33,7 +45,10 @@ interface MadeCall {
   readonly intercepted: ActorCall | undefined;
 }
 
-/** A call that no instance has handled, as far as this node knows. */
+/**
+ * A call that waits for an instance of its actor, or is being sent after such a wait. As far as this node knows, no
+ * instance has handled it.
+ */
 interface MovingCall extends MadeCall {
   readonly until: number;
   readonly resolve: (value: unknown) => void;
@@ -44,22 +59,26 @@ interface MovingCall extends MadeCall {
   context: CallerContext | undefined;
 }
 
-/** Where the actors are that {@link MovingCalls} calls. */
+/** Tells {@link MovingCalls} on which node its actors run at present. Singletons and entities each implement it. */
 export interface MovingPlace {
-  /** Where the calls go. Undefined while there is no such place, and another object each time the actors have moved. */
+  /**
+   * Returns the *place* that calls go to: an opaque object that stands for the present location of the actors, and is
+   * another object each time they have moved. Undefined while there is no such place.
+   */
   current(): object | undefined;
-  /** Where one of the actors is, in a place that `current` returned. */
+  /** Returns the target that delivers calls to the named actor, at a place that `current` has returned. */
   targetAt(place: object, name: string): Target;
-  /** An actor there did not handle a call. Later calls wait until `current` returns another object. */
+  /** Called when an actor at this place has refused a call. Later calls wait until `current` returns another object. */
   readonly onRefused?: (place: object) => void;
-  /** Called before the first call to a place. No earlier call is under way then. */
+  /** Called before the first call is sent to a new place. No call to an earlier place is in flight then. */
   readonly onEntered?: (place: object) => void;
-  /** The actor in a sentence, such as `the singleton billing`, and its id while there is no place. */
+  /** Names an actor for an error message, such as `the singleton billing`. */
   readonly describe: (name: string) => string;
+  /** Returns the id that a reference shows while its actor has no place. */
   readonly idWithout: (name: string) => ActorId;
-  /** Why no instance answers, as part of a sentence. */
+  /** Says why no instance takes calls, as part of a sentence in the error of a call that has timed out. */
   readonly whyNone: () => string;
-  /** Maximum number of calls that wait, and the setting that says so. */
+  /** The maximum number of calls that may wait for an instance, and the name of that setting for the error message. */
   readonly limit: readonly [calls: number, setting: string];
 }
 
@@ -74,13 +93,15 @@ export interface MovingPlace {
 export class MovingCalls {
   readonly runtime: ActorServices;
   readonly place: MovingPlace;
-  /** In the order in which the calls were made. */
+  /** The calls that wait for an instance, in the order in which they were made. */
   #waiting: MovingCall[] = [];
   readonly #memory = { heldBytes: 0 };
   #lastNumber = 0;
-  /** The place that received the last call, the number of its calls in flight, and whether it has refused one. */
+  /** The place (location of the actors) that received the last call. */
   #current: object | undefined;
+  /** Number of calls that were sent to `#current`, and have no outcome yet. */
   #inFlight = 0;
+  /** Whether `#current` has refused a call. Further calls then wait for the next place. */
   #hasRefused = false;
   /**
    * Number of calls that were in flight when the first call had to wait. It raises the limit of waiting calls, to leave
@@ -88,7 +109,7 @@ export class MovingCalls {
    */
   #underWay = 0;
   #stopped = false;
-  /** Set by {@link retire}. */
+  /** Returns the object that takes the calls in place of this one. Set by {@link retire}. */
   #successor: (() => MovingCalls | undefined) | undefined;
   readonly #guard: OwnerGuard;
 
@@ -157,7 +178,7 @@ export class MovingCalls {
       });
   }
 
-  /** Sends the waiting calls if their actors have a place now. */
+  /** Sends the waiting calls in order, if the location of their actors is known now. */
   flush(): void {
     if (this.#guard.isDown) this.stop();
     while (this.#waiting.length > 0 && this.#canSend()) {
@@ -206,7 +227,9 @@ export class MovingCalls {
     );
   }
 
-  /** @returns the place that receives the next call */
+  /**
+   * Counts a call as in flight, and switches to a new place if the actors have moved. @returns the place for the call
+   */
   #enter(): object {
     const place = this.place.current() as object;
     if (place !== this.#current) {
@@ -224,7 +247,10 @@ export class MovingCalls {
     return value;
   };
 
-  /** Whether an instance did not handle a call, so that it can be repeated. */
+  /**
+   * Whether an error means that the instance did not handle the call, so that the call can be repeated. If so, also
+   * notes the refusal, so that later calls wait for the next place.
+   */
   #isRefused(error: unknown, place: object, to: MovingTarget): boolean {
     if (this.#stopped || this.#guard.isDown || !isNotHandled(error, to.at(place).id)) return false;
     if (place === this.#current) this.#hasRefused = true;
@@ -240,9 +266,10 @@ export class MovingCalls {
   }
 
   /**
-   * Queues a call until there is an instance.
+   * Queues a call until there is an instance, or fails it if too many calls or bytes wait.
    *
-   * @param isNew false if an owner has refused the call. It had room there, so a move must not fail it for its size
+   * @param isNew false if an owner has refused the call. The call had room there, so a move must not fail it for its
+   * size
    */
   #wait(call: MovingCall, isNew = false): void {
     const { place } = this;
@@ -298,14 +325,14 @@ export class MovingCalls {
   }
 }
 
-/** An actor that can move: the target of its references. */
+/** The target behind the references to an actor that can move. It sends each call to wherever the actor runs then. */
 export class MovingTarget implements Target {
-  /** Name of the actor's class, as this node last said it. */
+  /** The name of the actor's class as far as this node knows it, for interceptors and the counts of calls. */
   className: string | undefined;
-  /** Identifies the actor among those that move together. */
+  /** The name of the actor, which tells it from the other actors that move with it. */
   readonly name: string;
   readonly #calls: MovingCalls;
-  /** The place of the last call, and the actor there. */
+  /** The place (location of the actors) of the last call. `#last` caches the actor's target at that place. */
   #place: object | undefined;
   #last: Target | undefined;
 
@@ -319,7 +346,7 @@ export class MovingTarget implements Target {
     return place === undefined ? this.#calls.place.idWithout(this.name) : this.at(place).id;
   }
 
-  /** The actor in a certain place. */
+  /** Returns the target that delivers calls to this actor at a place (a location from `MovingPlace.current`). */
   at(place: object): Target {
     if (this.#last === undefined || place !== this.#place) this.#last = this.#calls.place.targetAt(place, this.name);
     this.#place = place;
@@ -355,7 +382,10 @@ function fail(call: MovingCall, code: ActorErrorCode, message: string): void {
   rejectWithCaller(call, notBegun(new ActorError(code, message, { actor: call.to.name, method: call.method })));
 }
 
-/** Whether the instance itself did not handle the call, and not another actor that it called. */
+/**
+ * Whether an error says that this very actor did not handle the call. The same error from another actor that it has
+ * called does not count, because the method has run then.
+ */
 function isNotHandled(error: unknown, id: ActorId): boolean {
   if (!isActorError(error) || !(NOT_HANDLED.has(error.code) || isUnwritten(error))) return false;
   return error.actor === id.name || error.actor === id.toString();
