@@ -1,4 +1,7 @@
-/** What storage needs to know of a type that this node hosts. `sharding` implements these interfaces. */
+/**
+ * What storage needs to know of a type that this node hosts, and of its shards and actors. `sharding` implements these
+ * interfaces, so that storage does not have to import it.
+ */
 import type { ActorServices } from "../kernel/index.js";
 import type { AlarmedShard, AlarmedType } from "./alarms/alarmed-type.js";
 import type { StoredInstance } from "./instance/stored-instance.js";

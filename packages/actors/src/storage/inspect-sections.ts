@@ -10,13 +10,16 @@ import type { TypeStorage } from "./type-storage.js";
 
 const MAX_RECEIVERS = 100;
 
-/** The id of the oldest send of a channel. The send keeps this id if it is rejected. */
+/**
+ * The id by which operators name the oldest undelivered send to one receiver. The send keeps this id if it is rejected.
+ */
 export const idOfHead = ({ done, id }: Channel): string => `${id}.${done + 1}`;
 
 /**
- * Describes the sections of a running actor, or of a record, without their values.
+ * Describes the lists, receipts and undelivered sends (the *sections*) of a running actor or of a record, for
+ * `inspect`. The result has sizes and ids, and no values.
  *
- * @throws Error if they are damaged
+ * @throws Error if the sections are damaged
  */
 export function inspectSections(
   storage: TypeStorage | undefined,

@@ -26,17 +26,17 @@ export class InstanceLoader {
     this.#context = context;
   }
 
-  /** Why the last instance could not load its state. */
+  /** Why the last instance could not load its state, for `explain()`. Undefined once a load has succeeded. */
   get problem(): string | undefined {
     return this.#problem;
   }
 
-  /** The stored key of an actor. */
+  /** The key under which the record of an actor is stored. */
   keyOf(name: string): string {
     return toStoredKey(this.#context.group.type.storage?.keyOf(name) ?? name);
   }
 
-  /** @throws ActorError `STORE_UNAVAILABLE` */
+  /** Opens a record for writing, and reports a failure as a failed start. @throws ActorError `STORE_UNAVAILABLE` */
   async open(opener: Opener, key: string, shard: number): Promise<OpenRecord> {
     try {
       return await this.#context.records.open(opener, key, shard);
@@ -46,7 +46,11 @@ export class InstanceLoader {
     }
   }
 
-  /** @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
+  /**
+   * Loads the record of an instance that starts, runs the migrations, and resumes its alarms and sends.
+   *
+   * @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE`
+   */
   async load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
     const { alarms, group, records, shared } = this.#context;
     const { name } = cell;
@@ -76,7 +80,10 @@ export class InstanceLoader {
     return instance;
   }
 
-  /** Waits while the store is read-only. A send or a sweep would write, and stop each instance as soon as it starts. */
+  /**
+   * Resumes the background work of a loaded instance, such as undelivered sends. Waits while the store is read-only,
+   * because a send or a sweep would write, and so stop each instance as soon as it starts.
+   */
   async #resumeSections(instance: StoredInstance): Promise<void> {
     if (instance.queue?.isReadOnly) await instance.queue.available();
     if (!instance.cell.hasEnded && instance.failure === undefined) instance.sectionTasks.loaded();
@@ -89,7 +96,8 @@ export class InstanceLoader {
   async #prepare(instance: StoredInstance, actor: object): Promise<void> {
     const { alarms, group, shared } = this.#context;
     const { cell, contents, id, name } = instance;
-    // A read-only store would refuse the count, and the reads that wait for this start would fail.
+    // Count no attempt of an alarm while the store is read-only. The store would refuse that write, and the reads that
+    // wait for this start would fail.
     const isForAlarm = shared.queue?.isReadOnly === false && alarms.isWaking(name);
     const countAttempt = () => {
       if (!cell.hasEnded) instance.attempts.begin();

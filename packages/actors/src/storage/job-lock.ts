@@ -9,13 +9,16 @@ import type { StorageHost } from "./session/vitals.js";
 
 export interface JobLockContext {
   readonly name: string;
-  /** Whether work is in progress, for which another cluster should wait a little. */
+  /** Whether the job has work in progress. Another cluster that asks for the job's lock then waits a little. */
   readonly isBusy: () => boolean;
   /** Whether the job can move back to this node without interrupting another node. */
   readonly mayReturn: () => boolean;
 }
 
-/** The lock and the record of a scheduled job. A job has one shard. */
+/**
+ * The storage of a scheduled job: it holds the lock that lets only one node run the job, and loads and writes the job's
+ * record. A job has one shard, and so one lock.
+ */
 export class JobLock implements LockOwner {
   readonly name: string;
   readonly #host: (() => StorageHost | undefined) | undefined;
@@ -44,12 +47,15 @@ export class JobLock implements LockOwner {
     return this.#context.isBusy();
   }
 
-  /** The store. Its requests have timeouts, and fail if the database is another one. */
+  /** The store of the job, wrapped so that its requests have timeouts, and fail if they reach another database. */
   get store(): Store {
     return this.#queue.store;
   }
 
-  /** Makes a fencing load of the job's record. If an entity has that id, the job gets another id. */
+  /**
+   * Loads the job's record, and so fences the writes of earlier instances. If an entity has that id, the job gets
+   * another id (see `job-collection.ts`).
+   */
   async claim(id: RecordId, request: StoreRequest): Promise<StoredRecord & { readonly id: RecordId }> {
     this.#place ??= await recordIdFor(this.#queue, id, "job");
     const claim = async (place: RecordId) => (await this.store.claim([place], request))[0] as StoredRecord;
@@ -68,7 +74,11 @@ export class JobLock implements LockOwner {
     return writeOnce(this.#queue, { write, signal, expectsConflicts: true, failure: (_, cause) => cause });
   }
 
-  /** Resolves when no other node has the shard, at that moment. @throws Error that says why this node cannot have it */
+  /**
+   * Takes the job's lock, or checks that it is still valid. Resolves when no other node has the job, at that moment.
+   *
+   * @throws Error that says why this node cannot have the lock
+   */
   async hold(): Promise<void> {
     for (;;) {
       this.#entered ??= this.#session.enter(this, 0);
@@ -111,7 +121,10 @@ export class JobLock implements LockOwner {
     if (isUrgent || !this.#context.isBusy()) this.release();
   }
 
-  /** Resolves when the next owner need not wait for this node. */
+  /**
+   * Resolves when the released lock is free, so that the job's next owner need not wait for this node. Also resolves if
+   * the store is unavailable or takes too long.
+   */
   async returned(): Promise<void> {
     await this.#session.returned();
   }

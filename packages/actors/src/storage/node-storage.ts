@@ -13,7 +13,10 @@ import { LockHandover } from "./session/lock-handover.js";
 import { StoreSession } from "./session/store-session.js";
 import { Witnesses } from "./session/witnesses.js";
 
-/** Default of `maxLiveBytes`. The reserve can take as much again, and a commit copies the states. */
+/**
+ * The default of `maxLiveBytes`, the memory for the states of running actors, as a share of the heap. It is small
+ * because the reserve can take as much again, and a commit copies the states.
+ */
 const SHARE_OF_HEAP = 1 / 8;
 
 const TOPIC = "$alarms";
@@ -22,21 +25,27 @@ const TOPIC = "$alarms";
 declare module "../kernel/index.js" {
   interface SharedServices {
     readonly storage: NodeStorage;
-    /** Undefined until a type has used {@link storage}. */
+    /** The node's {@link storage}, read without creating it. Undefined until a type has used it. */
     readonly storageInUse: NodeStorage | undefined;
   }
 }
 
-/** The alarms of one type. */
+/** What the node's storage needs from the alarms of each hosted type. */
 export interface NodeAlarms {
   explain(): AlarmsExplanation | undefined;
-  /** A member is down without having left. Its last commits may still arrive, or it may go on behind a partition. */
+  /**
+   * Makes the type keep listing its alarms in the store, because it may have missed some. That is the case when a
+   * member is down without having left: its last commits may still arrive, or it may go on behind a partition.
+   */
   doubt(): void;
-  /** Another node has listed an alarm, perhaps of this type. */
+  /** Receives an alarm that another node has found in the store for a key of this node. It may be of another type. */
   listed?(alarm: StrayAlarm): void;
 }
 
-/** The stores of one node. */
+/**
+ * What all stored types of a node share: one session for each store, the memory limit for states, and the messages that
+ * the storage exchanges with other nodes.
+ */
 export class NodeStorage {
   /** @deprecated Always 0. */
   doubts = 0;
@@ -48,7 +57,7 @@ export class NodeStorage {
   readonly #services: ActorServices;
   readonly #sessions = new Map<Store, StoreSession>();
   readonly #renamed = new Map<Store, RenamedTypes>();
-  /** Tells the owner of a key of its alarm. */
+  /** Tells another node of an alarm that this node has found in the store, because that node owns the alarm's key. */
   readonly tell: (nodeId: string, alarm: StrayAlarm) => void;
   readonly #witnesses: Witnesses;
   readonly #handover: LockHandover;
@@ -76,7 +85,8 @@ export class NodeStorage {
   }
 
   /**
-   * Why the node cannot use one of its stores until a person acts. An idle node may know that only at the next call.
+   * Says why the node cannot use one of its stores, if a person has to act to mend that. An idle node may know that
+   * only at the next call.
    */
   static probe(services: ActorServices): string | undefined {
     const storage = services.shared.storageInUse;
@@ -103,13 +113,16 @@ export class NodeStorage {
     const receive = (_: string, alarm: unknown) => {
       for (const alarms of this.alarms) alarms.listed?.(alarm as StrayAlarm);
     };
-    // The next listing has the alarm again, so a message may be lost.
+    // These messages need no confirmation. If one is lost, the next listing of the store finds the alarm again.
     this.tell = services.connect(TOPIC, { receive });
     this.#quiet = new QuietTime(clock);
     services.onChange((change) => this.#changed(change));
   }
 
-  /** @internal Whether this node has left the keys of any type to other hosts. */
+  /**
+   * @internal Whether this node is cordoned for any type: it is starved or lacks its store, and has left the keys to
+   * other hosts.
+   */
   get isResting(): boolean {
     return [...this.#sessions.values()].some(({ aside }) => aside.size > 0);
   }
@@ -142,7 +155,7 @@ export class NodeStorage {
     return this.#sessions.get(store) as StoreSession;
   }
 
-  /** This node hosts a type with a store. */
+  /** Notes that this node hosts a type with a store, for the warning about types that seem to have been renamed. */
   noteHosted(store: Store, type: string): void {
     const { stopped } = this.sessionOf(store).requests;
     if (!this.#renamed.has(store)) this.#renamed.set(store, new RenamedTypes(this.#services, store, stopped));
@@ -180,7 +193,10 @@ export class NodeStorage {
   }
 }
 
-/** Whether a node rests, and its event loop is still blocked much of the time. */
+/**
+ * Whether a node has left its stored keys to other hosts, and its event loop is still blocked much of the time. The
+ * readiness check of the event loop fails meanwhile.
+ */
 export function needsRelief(services: ActorServices): boolean {
   const { node, shared } = services;
   return shared.storageInUse?.isResting === true && node.guard?.().loop?.isCalm?.() === false;

@@ -1,4 +1,7 @@
-/** Drops or delivers one send, by a change of the record of its stopped sender. The receiver takes no part. */
+/**
+ * Lets an operator drop or deliver one stuck *send*: a message in the outbox that is stored with its sender. The repair
+ * changes the record of the sender, which is stopped meanwhile. The receiver takes no part.
+ */
 import { describeThrown, wallTime } from "@rollcall/core";
 import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { type PendingSends, Refusal, titleOf } from "../kernel/index.js";
@@ -19,9 +22,10 @@ interface Request {
 }
 
 /**
- * @returns false if the actor has no such send
+ * Drops one stored send of a stopped actor, or makes it due now, by rewriting the actor's record.
  *
- * @throws ActorError `INVALID_OPTION`, `UNDECODABLE`, or that of the store
+ * @returns false if the actor has no such send
+ * @throws ActorError `INVALID_OPTION`, `UNDECODABLE`, or the error of the store
  */
 export async function repairSend(
   storage: TypeStorage,
@@ -46,7 +50,7 @@ export async function repairSend(
     return { state: isLast ? null : format(state, sections), alarms: changed, isLast };
   });
   if (repaired === undefined) return false;
-  // A pending send stays stuck until an attempt succeeds.
+  // End the report of the stuck send, unless the send was only made due. It then stays stuck until an attempt succeeds.
   if (repair === "dropSend" || repaired.isRejected) rules.stuck.moved(actor, repaired);
   storage.alarms.repaired(actor, alarms);
   return true;
@@ -61,17 +65,17 @@ function repairPending({ sends }: Sections, { id, now, repair }: Request): Pendi
 }
 
 /**
- * Drops the oldest send of a channel. The later sends keep their numbers, and the receiver goes on after `done`. An
- * empty channel is not closed, because its receiver may be gone for good. As after an erasure, a cursor that stays in
- * the receiver stops late copies.
+ * Drops the oldest send of a channel (the queue of sends to one receiver). The later sends keep their numbers, and the
+ * receiver goes on after `done`. An empty channel is removed without telling the receiver, which may be gone for good.
+ * As after an erasure, the cursor that stays in the receiver's record stops late copies.
  */
 function withoutHead({ done, id, queue }: Channel): Channel | undefined {
   return queue.length > 1 ? { id, done: done + 1, queue: queue.slice(1) } : undefined;
 }
 
 /**
- * Moves the next attempt of the oldest send to `nextAt`. Keeps the number of attempts, so that a receiver that still
- * ends its process does so only once.
+ * Moves the next attempt of a channel's oldest send to `nextAt`. Keeps the number of attempts, so that a send that
+ * still crashes the receiver's process does so only once more.
  */
 function dueAt(channel: Channel, nextAt: number): Channel {
   const head = channel.queue[0] as Send;

@@ -3,17 +3,23 @@ import type { HostedActor, HostedGroup } from "./hosted-type.js";
 import type { LockOwner } from "./session/shard-lock.js";
 import type { StorageHost } from "./session/vitals.js";
 
-/** How long the methods of a node that has lost its store may go on, in milliseconds. */
+/**
+ * How long the methods in progress may go on after this node was cordoned (it cannot use its store), in milliseconds.
+ * Their instances are then given up.
+ */
 const HALT_AFTER_MS = 5_000;
 
-/** Stops the actors of a type when the node loses the locks of their shards. */
+/**
+ * Stands for one type towards the store session, which holds the locks of the shards. It tells the session what waits
+ * for a lock, and stops the type's actors when the node loses a lock or has to give it back.
+ */
 export class TypeLocks implements LockOwner {
   readonly name: string;
   readonly #group: HostedGroup;
   readonly #isWaking: (actor: string) => boolean;
   readonly #halting: DeadlineTimer;
 
-  /** @param isWaking whether an alarm waits for an actor */
+  /** @param isWaking whether an alarm of an actor is due: it waits for the actor, or is being handled */
   constructor(name: string, group: HostedGroup, isWaking: (actor: string) => boolean) {
     this.name = name;
     this.#group = group;
@@ -60,7 +66,8 @@ export class TypeLocks implements LockOwner {
   standAside(isAside: boolean): void {
     const { services, slots: shards, type } = this.#group;
     if (isAside) {
-      // Drop the instances at once. Streams and slow methods would delay the move, and their results are lost anyway.
+      // Drop the instances at once, because this node is cordoned (it cannot use its store). Streams and slow methods
+      // would delay the move, and their results are lost anyway.
       for (const number of shards.keys()) this.lost(number);
       this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
     }

@@ -5,19 +5,25 @@ import { RunningTask } from "./alarms/running-task.js";
 import { taskOfAlarm } from "./gate/stored-state.js";
 import type { HostedGroup } from "./hosted-type.js";
 
-/** How long a task may go on after an abort, in milliseconds. A repair, a move or the next run waits meanwhile. */
+/**
+ * How long a task may go on after its signal has aborted, before the node gives it up. In milliseconds. A repair, a
+ * move or the next run of the task waits meanwhile.
+ */
 const STOP_MS = 2_000;
-/** How often a task that waits for a move asks again, in milliseconds. */
+/** How often a task that is held back for the move of its shard checks whether it may begin, in milliseconds. */
 const HOLD_MS = 250;
 
-/** Runs the tasks of one type, and reports them. */
+/** Runs the tasks (`onTask`) of one type's actors outside their mailboxes, and reports them to `explain()`. */
 export class TypeTasks {
   readonly #group: HostedGroup;
   readonly #isUsed: boolean;
-  /** With their actors, the oldest first. */
+  /** The tasks in progress, oldest first, each with the name of its actor. */
   readonly #running = new Map<RunningTask, string>();
   readonly #runs = { finished: 0, failed: 0, aborted: 0, givenUp: 0 };
-  /** Has only the interceptors that store a context. The others expect calls, and could refuse a task. */
+  /**
+   * The interceptors that run around a task, to restore the context of the call that started it. Only interceptors that
+   * store a context take part. The others expect calls, and could refuse a task.
+   */
   readonly #interception: Interception;
 
   constructor(group: HostedGroup) {
@@ -80,7 +86,10 @@ export class TypeTasks {
     return { running: this.#running.size, oldestMs: oldest?.runningMs ?? 0, oldestKey, ...this.#runs };
   }
 
-  /** An interceptor cannot refuse a task, because the call that has started the task has succeeded. */
+  /**
+   * Runs a task through the interceptors, in the context of the call that started it. If an interceptor refuses, the
+   * task runs without that context, because the call that started it has already succeeded.
+   */
   async #inContext(actor: string, context: CallContext, run: () => unknown): Promise<void> {
     const { services, type } = this.#group;
     const { logger, self } = services.node;

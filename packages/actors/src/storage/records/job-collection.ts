@@ -1,6 +1,7 @@
 /**
- * Scheduled jobs and the entities of a type named `job` share a collection, because released nodes do. If both want one
- * key, the later one gets that key with a prefix, which no other stored key has.
+ * The name of the entity type whose records share a collection with those of scheduled jobs, because released nodes
+ * store them that way. If a job and an entity (the two *sharers*) want the same key, the later one gets that key with a
+ * prefix, which no other stored key has.
  */
 import type { KeysQuery, RecordId, StoredRecord } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
@@ -17,7 +18,9 @@ const fallbackIdOf = ({ collection, key }: RecordId, sharer: Sharer): RecordId =
   key: PREFIXES[sharer] + key,
 });
 
-/** Undefined if the record is empty or damaged. */
+/**
+ * Tells from its content whether a record belongs to an entity or a job. Undefined if the record is empty or damaged.
+ */
 function sharerOf({ alarms, state }: Content): Sharer | undefined {
   if (state === null) return alarms.length > 0 ? "entity" : undefined;
   try {
@@ -29,14 +32,21 @@ function sharerOf({ alarms, state }: Content): Sharer | undefined {
   }
 }
 
-/** The id of the record to load. If that record turns out to belong to the other sharer, {@link fallbackIdOf} applies. */
+/**
+ * Returns the id of the record that a job or an entity should load: its plain id, or the prefixed id if it has a record
+ * there or the other kind has the plain id. If the loaded record still turns out to belong to the other kind,
+ * {@link fallbackIdOf} applies.
+ */
 export async function recordIdFor(queue: StoreQueue, id: RecordId, sharer: Sharer): Promise<RecordId> {
   const spare = fallbackIdOf(id, sharer);
   const [hasSpare, found] = await Promise.all([queue.has(spare), sharerAt(queue, id)]);
   return hasSpare || (found ?? sharer) !== sharer ? spare : id;
 }
 
-/** Loads the record at a place from {@link recordIdFor}, or the spare record if the other sharer has that place. */
+/**
+ * Loads the record of a job or an entity from `place`, the result of {@link recordIdFor}. If that record belongs to the
+ * other kind, loads the record with the prefixed id instead.
+ */
 export async function claimShared(
   id: RecordId,
   place: RecordId,
@@ -65,7 +75,10 @@ export async function hasEntity(queue: StoreQueue, id: RecordId): Promise<boolea
   return !/^\uffff[23]/.test(id.key) && (await queue.has(await recordIdFor(queue, id, "entity")));
 }
 
-/** Which sharer has a record. Undefined, too, if the store has only fencing loads, which would fence the owner. */
+/**
+ * Reads whether the record with this id belongs to an entity or a job. Undefined if it is missing, empty or damaged, or
+ * if the store has only fencing loads, which would fence the record's owner.
+ */
 async function sharerAt(queue: StoreQueue, id: RecordId): Promise<Sharer | undefined> {
   const record = await queue.read(id);
   return record == null ? undefined : sharerOf(record);

@@ -3,7 +3,7 @@ import type { Commits } from "../gate/open-record.js";
 import { ALWAYS_VALID } from "../session/permit.js";
 import type { TypeRecords } from "./type-records.js";
 
-/** Without a store, a write counts as durable at once. */
+/** Takes the place of the commit queue for a type without a store: each write counts as durable at once. */
 const IMMEDIATE_COMMITS: Commits = {
   name: "memory",
   problem: undefined,

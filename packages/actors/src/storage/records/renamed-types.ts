@@ -3,10 +3,16 @@ import type { Store } from "@rollcall/core/store";
 import type { ActorServices } from "../../kernel/index.js";
 import { offersKey } from "../session/identity/store-offers.js";
 
-/** Entities, workers and singletons. The other collections hold jobs, pages, locks and identities. */
+/**
+ * Matches the names of the collections that hold entities, workers or singletons. The other collections hold jobs,
+ * pages, locks and identities.
+ */
 const TYPE = /^(?!job$)(?:workers\/|singleton\/)?[^/~$]+$/;
 
-/** Warns once if this node hosts a type that is new to a store, while the data of another type has no host. */
+/**
+ * Detects a type that was probably renamed, and so has lost sight of its data. Warns once if this node hosts a type
+ * that is new to a store, while another type has data there but no host.
+ */
 export class RenamedTypes {
   readonly #services: ActorServices;
   readonly #store: Store;
@@ -23,7 +29,7 @@ export class RenamedTypes {
     this.#attempt(() => this.#list());
   }
 
-  /** @param type its collection without the system */
+  /** Notes that this node hosts a type. @param type the name of its collection, without the system's prefix */
   add(type: string): void {
     this.#hosted.add(type);
     // Review in a microtask, because the program may host the other type in its next line.

@@ -6,7 +6,7 @@ import type { StoreSession } from "../session/store-session.js";
 import { claimShared, entityKeys, hasEntity, JOB_TYPE, recordIdFor } from "./job-collection.js";
 import type { Opener, TypeRecords } from "./type-records.js";
 
-/** The records of one type in a store. */
+/** Opens, reads and lists the records of one type in its store. A record is opened under the lock of its shard. */
 export class StoreRecords implements TypeRecords {
   readonly #session: StoreSession;
   readonly #queue: StoreQueue;
@@ -119,7 +119,10 @@ export class StoreRecords implements TypeRecords {
     return { collection: this.#collection, key };
   }
 
-  /** Makes requests that need no lock, unless the other hosts have another database. */
+  /**
+   * Runs a read-only request, which needs no lock. Fails instead if this node has another database than the other
+   * hosts.
+   */
   async #query<Result>(request: (queue: StoreQueue) => Promise<Result>): Promise<Result> {
     try {
       const mismatch = this.#session.mismatchOf(this.#owner);

@@ -1,6 +1,9 @@
-/** The keys of records; see docs/reference/stored-form.md. */
+/** Converts between the keys of actors and the keys of their records in a store. See docs/reference/stored-form.md. */
 
-/** Escapes U+0000, which databases refuse. The escape U+FFFF is no character, so other keys stay as they are. */
+/**
+ * Turns the key of an actor into the key of its record. It escapes U+0000, which databases refuse. The escape U+FFFF is
+ * a Unicode noncharacter, so ordinary keys stay as they are.
+ */
 export function toStoredKey(key: string): string {
   const escaped = key.replace(/[\0\uffff]/g, (found) => (found === "\0" ? "\uffff0" : "\uffff1"));
   // Copy the key into a flat string. A key is a slice of its actor's name, which V8 compares and copies slowly in each
@@ -12,7 +15,7 @@ export function fromStoredKey(key: string): string {
   return key.replace(/^\uffff2/, "").replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
 }
 
-/** The key of a shard's desired set of workers. No key of an actor is stored with this beginning. */
+/** The key of the record that lists which workers should run in a shard. No actor's stored key begins this way. */
 export function desiredSetKey(shard: number): string {
   return `\uffff4${shard}`;
 }

@@ -1,34 +1,60 @@
+/**
+ * How the storage of a type reaches its records. A *record* is all that is stored under one key: a state and its
+ * alarms.
+ *
+ * Actors without a store can have alarms too, and the code for instances should not need two variants. So that code
+ * uses {@link TypeRecords}, which `store-records.ts` implements with a store, and `memory-records.ts` without one. Only
+ * the writer of a record opens it, and each `open` that succeeds needs one `close`, because a shard stays locked while
+ * one of its records is open. `has`, `read` and `keys` take no lock, and never disturb the writer.
+ *
+ * `stored-key.ts` escapes keys, `job-collection.ts` keeps jobs and entities apart in their shared collection, and
+ * `renamed-types.ts` warns of records that no hosted type uses.
+ */
 import type { RecordWrite, StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import type { OpenRecord } from "../gate/open-record.js";
 import type { Starter } from "../io/live-bytes.js";
 
 export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
 
-/** An actor whose record is wanted. */
+/** The actor, or the repair, for which a record is opened. */
 export interface Opener extends Starter {
   readonly name: string;
-  /** Whether a missing record has to be created, because the writer knows no guards. */
+  /**
+   * Whether the load has to create a missing record. Otherwise the first commit may create it, fenced by a *guard* (the
+   * version of the shard's lock). Set by writers that cannot commit with a guard.
+   */
   readonly needsRecord?: boolean;
 }
 
 /** The records of one type: in a store, or in the memory of their shards. Keys are in their stored form. */
 export interface TypeRecords {
-  /** Whether the next owner of a shard could not load what runs on this node. */
+  /** Whether the store is unavailable, so that the next owner of a shard could not load what runs on this node. */
   readonly isUnavailable: boolean;
   /** Loads a record for its only writer. The shard stays locked until {@link close}. */
   open(opener: Opener, key: string, shard: number): Promise<OpenRecord>;
-  /** @param confirmed the record as the store has it, if its instance has failed during an outage */
+  /**
+   * Ends one use of a shard's lock that {@link open} has begun.
+   *
+   * @param confirmed the record as the store has it, if its instance has failed during an outage. That record stays
+   * open, so that the next instance can read it
+   */
   close(shard: number, confirmed?: OpenRecord): void;
-  /** A commit has changed the alarms of an actor. */
+  /** Called when a commit has changed the alarms of an actor. Without a store, this is what saves the alarms. */
   alarmsChanged(name: string, shard: number, contents: { readonly sealedAlarms: StoredAlarm[] }): void;
   /** Whether a record has a state or an alarm. */
   has(key: string): Promise<boolean>;
-  /** Reads a record without disturbing its writer. Undefined if the store cannot do that. */
+  /**
+   * Reads a record without fencing its writer. Null if there is no record, and undefined if the store cannot read that
+   * way.
+   */
   read(key: string): Promise<StoredRecord | null | undefined>;
   keys(from: string, limit: number): Promise<readonly string[]>;
   /** Unlocks a shard that this node no longer runs, as soon as its records are closed. */
   release(shard: number): void;
-  /** Resolves when the next owners of the released shards need not wait for this node. */
+  /**
+   * Resolves when the locks of the released shards are free, so that their next owners need not wait for this node.
+   * Also resolves if the store is unavailable or takes too long.
+   */
   returned(): Promise<void>;
   stop(): void;
 }
