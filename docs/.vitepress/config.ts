@@ -1,7 +1,15 @@
 import { defineConfig } from "vitepress";
 import { writeLlmsText } from "../../scripts/guides/llms.ts";
 import { adapterNames, REPOSITORY } from "../../scripts/lib/workspace.ts";
-import { breakLongNames, linkAdapters, linkDocstrings, markTextTables, showBraces, showIndentedCode } from "./markdown";
+import {
+  breakLongNames,
+  linkAdapters,
+  linkDocstrings,
+  markTextTables,
+  nameRepositoryFiles,
+  showBraces,
+  showIndentedCode,
+} from "./markdown";
 import { sidebar } from "./sidebar";
 
 const adapters = adapterNames().map((name) => ({ text: `@rollcall/${name}`, link: `/adapters/${name}` }));
@@ -19,6 +27,7 @@ export default defineConfig({
   markdown: {
     config(markdown) {
       linkDocstrings(markdown);
+      nameRepositoryFiles(markdown);
       linkAdapters(markdown);
       showBraces(markdown);
       breakLongNames(markdown);

@@ -30,7 +30,7 @@ export function exceptionsOf(commit: string): Exceptions {
 
 /**
  * What the comparison reports for a release, because programs of later releases need the change. Each break has its step
- * under "Test doubles of context" in docs/reference/upgrading.md. The list takes no further entry.
+ * under "Test doubles of context" in README.md. The list takes no further entry.
  */
 export function breaksOf(commit: string): readonly RegExp[] {
   if (releasesSince(FIFTH_RELEASE).includes(commit)) return [];

@@ -7,7 +7,7 @@ import { TODAY } from "./support/released-packages.ts";
 
 // `npm run check -- examples` compiles the example, and `programs/test-doubles.ts` applies it to whole doubles.
 it("an actor uses the double of its context after the step in the upgrade guide", async () => {
-  const examples = examplesIn(readFileSync(join(TODAY.folder, "docs/reference/upgrading.md"), "utf8"));
+  const examples = examplesIn(readFileSync(join(TODAY.folder, "integration/released/README.md"), "utf8"));
   const input = examples.find(({ code }) => code.includes("override get context"))?.code ?? "";
   expect(await run([process.execPath, "--input-type=module-typescript"], { cwd: TODAY.folder, input })).toMatch(/true/);
 });

@@ -16,7 +16,7 @@ const alarms = { setAlarm: unused, getAlarm: unused, deleteAlarm: unused, clear:
 const storage: ActorStorage = { ...alarms, get: unused, set: unused, delete: unused, names: unused, as: unused };
 const timed: TimedActorContext = { ...context, clock: unused(), now: () => 0, storage };
 
-/** The step in docs/reference/upgrading.md, for the doubles of each release. */
+/** The step in ../README.md, for the doubles of each release. */
 const doubles: [Partial<ActorContext>, Partial<TimedActorContext>] = [context, timed];
 
 export class Tested extends DistributedActor {

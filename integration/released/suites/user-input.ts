@@ -4,7 +4,7 @@ import { summary } from "../../tools/input/shrink.ts";
 import { type Outcome, tryInputs } from "../../tools/input/try-inputs.ts";
 import { findRelease, TODAY } from "../support/released-packages.ts";
 
-/** The names that today's nodes refuse on purpose. docs/reference/upgrading.md lists them. */
+/** The names that today's nodes refuse on purpose. ../README.md lists them. */
 const RESERVED: Partial<Record<PathName, RegExp>> = {
   "the name of a topic": /^\$(pattern|presence):/,
   "the prefix of a pattern": /^\$(pattern|presence):/,
