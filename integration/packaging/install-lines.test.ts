@@ -77,34 +77,45 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
     expect(existsSync(join(terminal.folder, "my-registry/src/index.ts"))).toBe(true);
   });
 
-  it.skipIf(!consul)("runs the README's first example in two processes that meet through Consul", async (test) => {
-    const terminal = new Terminal(manager);
-    // As docs/reference/toolchains.md says: with Plug'n'Play, the `.mts` file does not start.
-    if (manager.name === "yarn-4") await terminal.type("yarn config set nodeLinker node-modules");
-    const [names = []] = argumentsOf("npm install", README);
-    expect(names).toEqual(["@rollcall/cluster", "@rollcall/consul"]);
-    await terminal.type(`${add} ${names.join(" ")}`);
-    const lockFile = readdirSync(terminal.folder).find((file) => file.includes("lock")) ?? "";
-    const locked = readFileSync(join(terminal.folder, lockFile), "utf8");
-    const adapters = PACKED.filter(({ isAdapter, manifest }) => isAdapter && locked.includes(manifest.name));
-    expect(adapters.map(({ shortName }) => shortName)).toEqual(["consul"]);
+  it.for(["static", "consul"])(
+    "runs the README's first example in two processes that meet through %s",
+    async (adapter, test) => {
+      test.skip(adapter === "consul" && !consul);
+      const terminal = new Terminal(manager);
+      // As docs/reference/toolchains.md says: with Plug'n'Play, the `.mts` file does not start.
+      if (manager.name === "yarn-4") await terminal.type("yarn config set nodeLinker node-modules");
+      const [names = []] = argumentsOf("npm install", README);
+      expect(names).toEqual(["@rollcall/cluster", "@rollcall/static"]);
+      await terminal.type(`${add} ${names.join(" ").replace("static", adapter)}`);
+      const lockFile = readdirSync(terminal.folder).find((file) => file.includes("lock")) ?? "";
+      const locked = readFileSync(join(terminal.folder, lockFile), "utf8");
+      const adapters = PACKED.filter(({ isAdapter, manifest }) => isAdapter && locked.includes(manifest.name));
+      expect(adapters.map(({ shortName }) => shortName)).toEqual([adapter]);
 
-    await using server = await ConsulServer.start(consul!);
-    const { commands, printed } = firstTranscript();
-    terminal.write(commands[0]?.[0] ?? "", examplesIn(README)[0]?.code ?? "");
-    const env = { ...terminal.env, CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` };
-    const options = { cwd: terminal.folder, baseEnv: env, isGroup: true, onEnd: test.onTestFinished };
-    const children: Child[] = [];
-    for (const typed of commands) {
+      await using server = adapter === "consul" ? await ConsulServer.start(consul!) : undefined;
+      const { commands, printed } = firstTranscript();
       // The tests of two package managers run at the same time, so they cannot share the README's ports.
-      const port = String(await freePort());
-      const args = typed.map((arg) => (/^\d+$/.test(arg) ? port : arg));
-      children.push(new Child(["sh", "-c", `${node} ${args.join(" ")}`], options));
-    }
-    const lines = () => children.flatMap((child) => child.lines.map(withoutNumbers));
-    await test.expect.poll(lines, { timeout: 60_000 }).toEqual(expect.arrayContaining(printed));
-  });
+      const ports: Record<string, string> = { 7001: String(await freePort()), 7002: String(await freePort()) };
+      const withPorts = (text: string) => text.replaceAll(/\b700[12]\b/g, (port) => ports[port] ?? port);
+      terminal.write(commands[0]?.[0] ?? "", withPorts(firstProgram(adapter)));
+      const env = { ...terminal.env, ...(server && { CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` }) };
+      const options = { cwd: terminal.folder, baseEnv: env, isGroup: true, onEnd: test.onTestFinished };
+      const children = commands.map(
+        (typed) => new Child(["sh", "-c", `${node} ${withPorts(typed.join(" "))}`], options),
+      );
+      const lines = () => children.flatMap((child) => child.lines.map(withoutNumbers));
+      await test.expect.poll(lines, { timeout: 60_000 }).toEqual(expect.arrayContaining(printed));
+    },
+  );
 });
+
+/** The README's first program. For Consul, it gets the one line that the README shows. */
+function firstProgram(adapter: string): string {
+  const code = examplesIn(README)[0]?.code ?? "";
+  if (adapter === "static") return code;
+  const [line = "the README has no such line"] = /^settings\.discovery = consulDiscovery.*/m.exec(README) ?? [];
+  return code.replace(/settings\.discovery = .*/, () => line).replaceAll("static", adapter);
+}
 
 /** The README's first `text` block: the arguments of two `$ npx node` commands, and the lines that it shows. */
 function firstTranscript(): { commands: string[][]; printed: string[] } {

@@ -26,7 +26,7 @@ function saveProgram(adapter: string, options: object): string {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(
     file,
-    code.replaceAll("consul", adapter).replace(/settings\.discovery = .*/, () => settings),
+    code.replaceAll("static", adapter).replace(/settings\.discovery = .*/, () => settings),
   );
   return file;
 }
