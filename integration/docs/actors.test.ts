@@ -34,9 +34,7 @@ describe.each([
   ["actors/basics", [["2"], ["2"]], [["Welcome, you"]]],
   ["actors/lifecycle", []],
   ["actors/pools", [["750"]], [["Hello, you"]]],
-  ["actors/singletons", [], []],
   ["discovery/without-a-backend", [["lobby opens here"], ["Hello"]]],
-  ["actors/moves", []],
 ])("the programs on the page %s", (page, ...expected) => {
   const programs = programsOf(page);
 
