@@ -4,13 +4,16 @@ import { RENEW_MS } from "./one-writer.js";
 import type { OtherTenures } from "./other-tenures.js";
 import { nodeIdOf } from "./tenure-records.js";
 
-/** The time between two reviews while a node is absent, in milliseconds. Most of them make no request. */
+/** The time between two reviews of the tenures of absent nodes, in milliseconds. Most reviews make no request. */
 const REVIEW_MS = 200;
-/** A node that is gone and still renews its tenure after so many attempts to revoke it is left alone. */
+/**
+ * How often this node tries to revoke the tenure of a node that is gone. If the tenure is still renewed after that,
+ * this node leaves it alone.
+ */
 const MAX_ATTEMPTS = 5;
 
 interface Followed {
-  /** When its record is due to be revoked if its node is gone. */
+  /** When this node next tries to revoke the tenure, provided that the node of the tenure is gone by then. */
   dueAt: number;
   attempts: number;
 }
@@ -21,8 +24,10 @@ export interface AbsentTenuresContext {
 }
 
 /**
- * Follows the tenure of a node from when the node is absent until it is back, or its record is gone. The tenure then
- * expires while the cluster downs the node, and a next owner that has never seen the node does not wait for it again.
+ * Lets the tenure (session lease) of an absent node expire while the cluster is still downing that node, and then
+ * revokes it. So the next owner of a shard does not wait for the tenure again, even if it has never seen the node.
+ *
+ * A tenure is followed from when its node is absent until the node is back, or the record of the tenure is gone.
  */
 export class AbsentTenures {
   readonly #context: AbsentTenuresContext;
@@ -68,8 +73,8 @@ export class AbsentTenures {
   }
 
   /**
-   * Sorts the tenures into those to watch and those to revoke. Drops the nodes that are back, and those that may go on
-   * as another cluster.
+   * Sorts the followed tenures into those to watch (`absent`) and those to revoke now (`gone`). Stops following the
+   * nodes that are back, and the nodes that may go on as another cluster.
    */
   #sort(now: number): { absent: string[]; gone: string[] } {
     const { guard, self, standing } = this.#context.node;

@@ -1,14 +1,20 @@
 import type { StoredRecord } from "@rollcall/core/store";
 import type { LockWrite } from "./shard-lock.js";
 
-/** The most records that wait for their locks. `maxLiveBytes` does not count them yet. */
+/**
+ * The most early loads that may wait for the lock of their shard at a time. They need a limit of their own, because
+ * `maxLiveBytes` does not count their records yet.
+ */
 const MAX_OPEN = 32;
 
-/** The load of one actor that waits for a lock. */
+/** The load of one actor's record, which may begin while the lock of the actor's shard is still being written. */
 export interface EarlyLoad<Found> {
-  /** Begins the load, unless that has happened before. */
+  /** Called when the commit of the shard's lock has been sent. Begins the load, unless it has begun before. */
   readonly onWrite: (write: LockWrite) => void;
-  /** Undefined unless the load has begun beside the commit that has locked the shard. */
+  /**
+   * The record that was loaded early. Undefined unless the load has begun beside the very commit that has locked the
+   * shard. The caller then has to load the record as usual.
+   */
   result(): Promise<Found | undefined>;
 }
 
@@ -24,7 +30,8 @@ export class EarlyLoads {
     const onWrite = (write: LockWrite) => {
       if (loading !== undefined || this.#open >= MAX_OPEN) return;
       loading = this.#load(load, write);
-      // If the lock fails, the actor gets that error.
+      // Avoid an unhandled rejection. If locking the shard fails, the actor gets that error, and never asks for this
+      // load.
       loading.catch(() => {});
     };
     return { onWrite, result: async () => await loading };
@@ -34,7 +41,8 @@ export class EarlyLoads {
     this.#open++;
     const [record, isLocked] = await Promise.all([load(), isApplied.finally(() => this.#open--)]);
     if (!isLocked) return undefined;
-    // The lock is the guard of a missing record, and the load may have overtaken its commit.
+    // A missing record can only be created while the shard's lock, its guard, has a given version. This load may have
+    // read the lock before the lock's commit, so correct the version to the one after the commit.
     return record.guard?.version === version ? { ...record, guard: { ...record.guard, version: version + 1 } } : record;
   }
 }

@@ -2,14 +2,20 @@ import type { ActorServices } from "../../kernel/index.js";
 import { nodeIdOf } from "./tenure-records.js";
 
 const TOPIC = "$locks";
-/** The longest wait for a response, in milliseconds. */
+/** How long the next owner of shards waits for the previous owner to cede their locks, in milliseconds. */
 const RESPONSE_MS = 250;
 
-/** The next owner of shards has loaded their locks, and has found the tenure of a member in them. */
+/**
+ * Asks a member to cede the locks of shards (`keys`). The next owner of the shards sends it after it has loaded the
+ * locks, and has found that they name the member's `tenure`.
+ */
 export interface LockRequest {
   readonly tenure: string;
   readonly keys: readonly string[];
-  /** How long that load has taken, in milliseconds. */
+  /**
+   * How long the next owner took to load the locks, in milliseconds. The holder derives from it how long to leave the
+   * records of the locks alone.
+   */
   readonly latencyMs: number;
 }
 
@@ -27,7 +33,11 @@ export class LockHandover {
   readonly #open = new Map<number, { readonly holder: string; readonly end: (keys: readonly string[]) => void }>();
   #questions = 0;
 
-  /** @param cede returns the keys of the locks that this node no longer uses */
+  /**
+   * Connects to the other members, and responds to their requests for locks.
+   *
+   * @param cede returns the keys of the requested locks that this node no longer uses
+   */
   constructor(services: ActorServices, cede: (request: LockRequest) => readonly string[]) {
     this.#services = services;
     const giveUp = (nodeId?: string) => {
@@ -39,12 +49,15 @@ export class LockHandover {
       if (message.kind === "question") this.#send(from, { kind: "response", number, keys: cede(message) });
       if (message.kind === "response") this.#open.get(number)?.end(message.keys);
     };
-    // Older releases lack the topic.
+    // A member of an older release lacks this topic, and is reported as `absent`. Do not wait for its response.
     this.#send = services.connect(TOPIC, { receive, absent: giveUp, gone: giveUp });
     services.onStop(() => giveUp());
   }
 
-  /** Resolves with the keys that the holder has ceded. Without a quick response there are none, and the store decides. */
+  /**
+   * Asks the holder of locks to cede them, and resolves with the keys that it has ceded. Without a quick response the
+   * result is empty, and the records in the store decide who may have the locks.
+   */
   ask(request: LockRequest): Promise<readonly string[]> {
     const [holder, number] = [nodeIdOf(request.tenure), ++this.#questions];
     return new Promise((resolve) => {

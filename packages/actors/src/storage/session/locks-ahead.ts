@@ -1,8 +1,14 @@
 import type { LockOwner } from "./shard-lock.js";
 
-/** A type locks ahead after so many waits for a lock, times the number of types. */
+/**
+ * How often the actors of a type have to wait for a lock before the type keeps its unused locks. After this number
+ * times the number of types, the type also locks its other shards in advance.
+ */
 const MISSES = 4;
-/** Or earlier, when it has waited for this share of its shards on the node, and at least so often. */
+/**
+ * A widely used type locks its shards in advance earlier than `MISSES` says: when its waits for a lock have reached
+ * this `share` of its shards on the node, and number at `least` so many.
+ */
 const WIDELY_USED = { share: 1 / 8, least: 16 };
 
 /**
@@ -12,20 +18,20 @@ const WIDELY_USED = { share: 1 / 8, least: 16 };
  */
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
-  /** The shards that each type has still to try. */
+  /** For each type that locks ahead, the shards that it has not tried to lock yet. */
   readonly #due = new Map<LockOwner, number[]>();
 
   get isDue(): boolean {
     return this.#due.size > 0;
   }
 
-  /** Whether the locks of a type stay although no actor uses them. */
+  /** Whether a type has waited for locks so often that it keeps them even while no actor uses them. */
   keeps(type: string): boolean {
     return (this.#misses.get(type) ?? 0) >= MISSES;
   }
 
   /**
-   * Counts an actor that has to wait for a lock.
+   * Counts an actor that has to wait for a lock. After enough such waits, its type begins to lock ahead.
    *
    * @param types the number of types that use the store
    */
@@ -38,7 +44,11 @@ export class LocksAhead {
     if (misses >= Math.min(MISSES * types, WIDELY_USED.share * open.length)) this.#due.set(owner, [...open]);
   }
 
-  /** Adds up to `room` shards to the next attempt. @param acquire returns false if a shard needs no request */
+  /**
+   * Adds up to `room` shards to the next attempt to lock shards in advance.
+   *
+   * @param acquire adds one shard, and returns false if that shard needs no request
+   */
   fill(room: number, acquire: (owner: LockOwner, shard: number) => boolean): void {
     let added = 0;
     for (const [owner, shards] of this.#due) {

@@ -30,7 +30,7 @@
  * The wait of step 3 is not needed if the holder has stopped acting first. The holder gives a lock back only when no
  * actor uses it (`ShardLock`). It ends its term before it removes its record, or reports the end (`Tenure.resign`).
  *
- * A planned move takes two shortcuts. Both rest on the version of the lock, which each fencing load changes.
+ * A planned move takes two shortcuts. Both depend on the version of the lock, which each fencing load changes.
  *
  * - The successor loads the lock, and then asks the holder whether it has stopped using the lock (`LockHandover`). To
  *   use it again, the holder has to load it. That load fences the commit of the successor, or finds it.
@@ -46,26 +46,33 @@
  *    not know that its record is gone. See `OtherTenures`.
  */
 
-/** The time between two renewals, and the least and the most for which one is trusted. In milliseconds. */
+/** The time between two renewals of a node's tenure, in milliseconds. */
 export const RENEW_MS = 600;
+/**
+ * The least and the most time for which a node trusts one renewal, in milliseconds. It adapts to the store's latency.
+ */
 export const TRUST_MS = Object.freeze({ least: 850, most: 15_000 });
 
-/** Waits are this much longer than the trust, because two nodes' clocks may each be off by 1 %, or a little more. */
+/**
+ * A successor waits this many times the holder's trust before it takes a lock, because the clocks of the two nodes may
+ * each be off by 1 %, or a little more.
+ */
 export const DRIFT = 1.04;
 
 /**
- * The least wait for a member, or for a node that was seen to renew, in milliseconds. Such a node is more likely to be
- * busy than dead.
+ * The least wait before a successor revokes the tenure of a member, or of a node that was seen to renew, in
+ * milliseconds. Such a node is more likely to be busy than dead.
  */
 export const BUSY_MS = 5_000;
 
-/** What a node knows of the tenure of another node. */
+/** What a node knows of the tenure of another node, to compute when it may revoke that tenure. */
 export interface ViewOfSuccessor {
   readonly record: { readonly trustMs: number };
   /** When this node first saw the latest renewal, on its own clock. */
   readonly since: number;
-  /** Whether the record was read for a shard while its node was no member, and whether it was renewed after that. */
+  /** Whether the tenure's record was read for a shard while its node was no member of this cluster. */
   readonly isForeign: boolean;
+  /** Whether such a foreign tenure was renewed after that, which shows that its node runs in another cluster. */
   readonly isRival: boolean;
 }
 

@@ -3,50 +3,76 @@ import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { BUSY_MS, DRIFT, promiseEndsAt, RENEW_MS, revocableAt, type ViewOfSuccessor } from "./one-writer.js";
 import { type EndedTerm, type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
 
+/** The most tenures that each map of `OtherTenures` remembers. It bounds the memory as nodes come and go. */
 const REMEMBERED = 2_000;
-/** Maximum number of shards that one record asks for. */
+/** The most shards that the tenure record of a node can list as asked for by another cluster. */
 const MAX_ASKED = 5_000;
 
-/** What this node has seen of the record of another node. */
+/**
+ * What this node has last read in the tenure record of another node, and when. It tells when the tenure may be revoked.
+ */
 interface Sighting extends ViewOfSuccessor {
   readonly record: TenureRecord;
   readonly readAt: number;
 }
 
-/** The holder of a shard. */
+/**
+ * Whether the node that a shard's lock names still holds the lock. If its term is `over`, this node may take the lock.
+ */
 export type Standing =
   | { readonly kind: "over" }
-  /** The holder may be dead, or about to give the shard back. */
+  /**
+   * The holder may be dead, or about to give the shard back. Unless it renews, its lock can be taken from `expiresAt`
+   * on.
+   */
   | { readonly kind: "unknown"; readonly node: string; readonly expiresAt: number }
-  /** The holder is in another cluster, and renews its tenure. */
+  /**
+   * The holder is a running node of another cluster: it renews its tenure. `side` is the number of members that it
+   * reaches.
+   */
   | { readonly kind: "rival"; readonly node: string; readonly side: number };
 
 export interface OtherTenuresContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "standing"> & Partial<Pick<ActorRuntimeContext, "hasLeft">>;
   readonly records: Records<TenureRecord>;
-  /** When this node last let a member go on without a renewal. */
+  /**
+   * When this node last promised a member to take no shard of a lock owner, so that the member could go on without
+   * renewing its tenure. See `Witnesses`.
+   */
   readonly promisedAt: (nodeId: string, owner: string) => number;
   readonly onRival: (node: string) => void;
 }
 
-/** Watches the tenures of other nodes in one store, and revokes them. `one-writer.ts` says when that is safe. */
+/**
+ * Watches the tenures (session leases) of other nodes in one store, and revokes those that have expired, so that this
+ * node can take their locks. `one-writer.ts` says when that is safe.
+ */
 export class OtherTenures {
-  /** @internal When this node last found a tenure that had expired, as after a crash. */
+  /** @internal When this node last found that the tenure of another node had expired, as it does after a crash. */
   expiredAt = -Infinity;
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
-  /** The term that each record has had last. Unlike a sighting, it outlasts the record. */
+  /**
+   * For each tenure, the number of the term that this node has last seen in its record. Unlike a sighting, the entry
+   * stays when the record is gone.
+   */
   readonly #lastTerms = new Map<string, number>();
   readonly #ended = new Map<string, EndedTerm>();
-  /** The terms of former members whose records are gone. Their remaining locks need no further read. */
+  /**
+   * The terms of former members whose tenure records are known to be gone. A lock that still names such a term can be
+   * judged without reading the tenure again.
+   */
   readonly #gone = new Map<string, number>();
 
   constructor(context: OtherTenuresContext) {
     this.#context = context;
   }
 
-  /** Begins to count the time of nodes whose shards may soon be needed. Rejects if the request fails. */
+  /**
+   * Reads the tenures of nodes whose shards may soon be needed, so that the wait for their expiry begins now. Skips a
+   * tenure that was watched within `atMostEveryMs`. Rejects if the request fails.
+   */
   async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
     const due = tenures.filter((tenure) => this.#now() - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
     if (this.#watchedAt.size >= REMEMBERED) this.#watchedAt.clear();
@@ -65,7 +91,10 @@ export class OtherTenures {
     this.#ended.set(ended.tenure, ended);
   }
 
-  /** The next {@link watch} reads the record again. */
+  /**
+   * Makes the next {@link watch} read the record of a tenure, however recent the last read is. Also forgets the last
+   * term that was seen in the record.
+   */
   unwatch(tenure: string): void {
     this.#watchedAt.delete(tenure);
     this.#lastTerms.delete(tenure);
@@ -73,18 +102,19 @@ export class OtherTenures {
 
   /**
    * @internal
-   * Whether a node that has gone missing still had this term then. Only during a term does a node give back the locks
-   * of the shards that leave it. A lock of an earlier term can name a node that has long ceased to run the shard.
+   * Whether a lock names the term that its holder still had when the holder went missing. Only such a lock may be
+   * inherited: a node gives back the locks of the shards that leave it only during a term. So a lock of an earlier term
+   * can name a node that has long ceased to run the shard.
    */
   isLastTerm({ tenure, term }: Holder): boolean {
     return this.#lastTerms.get(tenure) === term;
   }
 
   /**
-   * Revokes the expired tenures of nodes that are gone, before a shard of them is needed. If that is fenced, another
-   * node is doing the same.
+   * Revokes the expired tenures of nodes that are gone, before any of their shards is needed. If a revocation is
+   * fenced, another node is doing the same.
    *
-   * @returns when the other tenures expire, except for those of another cluster
+   * @returns when each tenure that is still valid expires. Tenures of another cluster are left out
    */
   async retire(tenures: readonly string[]): Promise<Map<string, number>> {
     const seen = await this.#look(tenures.filter((tenure) => this.#sightings.get(tenure)?.isRival !== true));
@@ -97,17 +127,20 @@ export class OtherTenures {
     return expiries;
   }
 
-  /** Restarts all waits after a failed request, because the other nodes may not have been able to renew either. */
+  /**
+   * Restarts the waits for the expiry of all other tenures. Called after a request of this node has failed, because the
+   * other nodes may not have been able to renew either.
+   */
   forget(): void {
     this.#sightings.clear();
     this.#watchedAt.clear();
   }
 
   /**
-   * Reads the records of the holders, and revokes those that have expired. The holders come from shards that were read
-   * before.
+   * Finds out whether the nodes that locks name still hold them: reads their tenures, and revokes those that have
+   * expired. The `holders` have to come from locks that were read before this call.
    *
-   * @returns a function that throws if the record of a holder cannot be read
+   * @returns a function that gives the standing of a holder, and throws if the holder's tenure record cannot be read
    */
   async judge(holders: readonly Holder[]): Promise<(holder: Holder, owner: string) => Standing> {
     const { records } = this.#context;
@@ -146,7 +179,10 @@ export class OtherTenures {
     };
   }
 
-  /** Asks a node of another cluster to give shards back. It learns that with its next renewal. */
+  /**
+   * Asks a node of another cluster to give shards back, by writing their keys into that node's tenure record. The node
+   * finds them with its next renewal.
+   */
   async ask({ tenure, term }: Holder, shards: readonly string[]): Promise<void> {
     const { records } = this.#context;
     const [{ state, version }] = (await records.claim([tenure])) as [StoredRecord];
@@ -170,8 +206,8 @@ export class OtherTenures {
   }
 
   /**
-   * When a record may be read again. A read without `peek` fences the next renewal, so the holder must get the time for
-   * two requests between two reads.
+   * When this node may read the tenure record of another node again. If the store lacks `peek`, a read fences the
+   * holder's next renewal, so the holder must get the time for two requests between two reads.
    */
   #nextReadAt({ isRival, readAt, record }: Sighting): number {
     return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
@@ -209,7 +245,8 @@ export class OtherTenures {
 
   #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
-      // The term is gone from the store, but a promise of this node still counts.
+      // The holder's term is gone from the store. But this node may have promised the holder to take no shard, and has
+      // to wait until that promise ends.
       const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), owner));
       return expiresAt <= this.#now() ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
@@ -219,9 +256,10 @@ export class OtherTenures {
   }
 
   /**
-   * Removes the records unless they were renewed meanwhile, so that no later renewal succeeds.
+   * Revokes expired tenures: removes their records unless they were renewed meanwhile, so that no later renewal
+   * succeeds.
    *
-   * @returns those that are gone
+   * @returns the keys of the tenures whose records are gone
    */
   async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
     if (expired.length === 0) return [];

@@ -1,14 +1,18 @@
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { rareWarnings, WARN_EVERY_MS, type WarnRarely } from "../io/rare-warnings.js";
 
-/** A cluster that was seen in the store counts as running for this long, in milliseconds. */
+/** After another cluster was seen to use the store, it counts as running for this long, in milliseconds. */
 export const RIVAL_MS = 600_000;
 /**
- * The time between two polls for alarms, in milliseconds. The first one is a little less than a type's own interval.
+ * The time between two polls for alarms that this cluster has not stored, in milliseconds: while the store is in use,
+ * and while the node is idle. `inUse` is a little less than the interval at which a type asks whether to poll.
  */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
-/** What a node knows of other clusters that use its store. */
+/**
+ * What a node knows of other clusters that use its store, such as the other side of a partition. It warns of them, and
+ * decides how often to look for the alarms that they may have stored.
+ */
 export class Rivals {
   seenAt = -Infinity;
   readonly #node: ActorRuntimeContext;
@@ -39,7 +43,8 @@ export class Rivals {
   isPollDue(askedAt: number, types: number, hasActors: boolean): boolean {
     const now = this.#node.clock.now();
     if (this.mayExist()) this.#sharedAt = now;
-    // Each type looks once more after the other cluster has ended.
+    // Count the store as in use for a type that has not polled since the other cluster ended, so that it polls once
+    // more.
     const isInUse = hasActors || askedAt < this.#sharedAt + POLL_MS.inUse;
     const everyMs = isInUse ? POLL_MS.inUse * types : POLL_MS.idle;
     if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;

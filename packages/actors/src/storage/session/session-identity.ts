@@ -12,7 +12,9 @@ interface IdentityContext {
   readonly probes: IdentityProbes;
   readonly requests: StoreQueue;
   readonly tenure: Tenure;
-  /** Whether the store is the database of a backend. */
+  /**
+   * Whether the store is the database of the node's backend, which holds the access record that has admitted the node.
+   */
   readonly hasAccessRecord: boolean;
 }
 
@@ -30,7 +32,7 @@ export class SessionIdentity {
     this.#warmUp = warmUpOf(requests, tenure);
   }
 
-  /** Why the store is not the database of the cluster. */
+  /** Why this node's store is not the database of the cluster, for messages. Undefined if no difference is known. */
   get mismatch(): string | undefined {
     const problems = Array.from(this.#agreements.values(), ({ problem }) => problem);
     return this.#context.requests.store.refusal?.message ?? problems.find((problem) => problem !== undefined);
@@ -40,7 +42,11 @@ export class SessionIdentity {
     return this.#agreements.get(owner);
   }
 
-  /** @param isCordoned whether the node has left the owner's keys to other hosts for another reason */
+  /**
+   * Begins to compare this node's database with that of the other hosts of a type, a singleton or a job.
+   *
+   * @param isCordoned whether the node is cordoned for this owner for another reason than a wrong database
+   */
   add(owner: LockOwner, isCordoned: () => boolean): void {
     const { hasAccessRecord, requests, services, tenure } = this.#context;
     const agreement = new StoreAgreement({
@@ -68,7 +74,10 @@ export class SessionIdentity {
     this.#agreements.delete(owner);
   }
 
-  /** Whether all types wait for a store with this identity. */
+  /**
+   * Whether each type has found that the cluster uses the database with this identity, and that this node has another.
+   * The node may then accept that database when its store turns into it.
+   */
   awaits(id: Parameters<StoreAgreement["awaits"]>[0]): boolean {
     return [...this.#agreements.values()].every((agreement) => agreement.awaits(id));
   }
@@ -77,7 +86,10 @@ export class SessionIdentity {
     for (const agreement of this.#agreements.values()) agreement.reviewSoon();
   }
 
-  /** On an idle node, verifies only the database of a backend, which is awake anyway. Other databases may fall asleep. */
+  /**
+   * Checks the identity of the store on a node without a tenure, which makes no requests that would show a change. Does
+   * so only for the database of a backend, which is awake anyway. Other databases may fall asleep.
+   */
   verifyIfIdle(): void {
     const { hasAccessRecord, requests, tenure } = this.#context;
     if (hasAccessRecord && tenure.term === undefined) requests.verify();

@@ -3,27 +3,44 @@ import type { Holder } from "./tenure-records.js";
 import type { Term } from "./term.js";
 import type { StorageHost } from "./vitals.js";
 
-/** How long actors wait for a shard, which is less than a call does by default. In milliseconds. */
-const WAIT_MS = 4_000;
-/** How often another cluster is asked for a shard, and how long its refusal counts. In milliseconds. */
-const ASK_EVERY_MS = 1_000;
 /**
- * How long actors may take to stop for another cluster, and how long that then has to take the shard. In milliseconds.
+ * How long actors wait for the lock of their shard before they fail, in milliseconds. It is less than the default
+ * timeout of a call.
  */
+const WAIT_MS = 4_000;
+/**
+ * The time between two requests to another cluster for the same shard, in milliseconds. If that cluster keeps the
+ * shard, actors fail for this long without a new attempt.
+ */
+const ASK_EVERY_MS = 1_000;
+/** How long the actors of a shard may take to stop when another cluster has asked for the shard, in milliseconds. */
 const VACATE_MS = 5_000;
+/**
+ * How long this node does not lock a shard that it has given up, so that the other cluster can take it. In
+ * milliseconds.
+ */
 const ABSTAIN_MS = 3_000;
-/** A shard without actors is given back after one to two times this, in milliseconds. */
+/** The lock of a shard without actors is given back after one to two times this duration, in milliseconds. */
 export const UNUSED_MS = 30_000;
 
-/** A type of entities, a singleton or a job with a store, on one node. */
+/**
+ * A user of shard locks on one node: a type of entities, a singleton or a job with a store. The locks ask it what waits
+ * for a shard, and tell it when its actors have to stop.
+ */
 export interface LockOwner {
-  /** Its collection without the system: `cart`, `singleton/billing` or `job/report`. */
+  /** The name of the owner, which is its collection without the system: `cart`, `singleton/billing` or `job/report`. */
   readonly name: string;
-  /** What waits for a shard: a call, a singleton or a job that starts by itself, or only alarms. */
+  /**
+   * What waits for the lock of a shard: a call, a singleton or a job that starts by itself, or only alarms. That
+   * decides whether this node asks another cluster for the shard.
+   */
   demand(shard: number): "call" | "start" | "alarm";
-  /** The shards in which a call could start an actor now. */
+  /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
   openSlots?(): readonly number[];
-  /** The term under which the shard was held has ended. Its actors can send nothing any more. */
+  /**
+   * Tells the owner that it has lost the lock of a shard, because the term of this node's tenure has ended. The actors
+   * of the shard can send nothing any more.
+   */
   lost(shard: number): void;
   /**
    * Stops the actors of a shard, so that another cluster can have it.
@@ -31,44 +48,66 @@ export interface LockOwner {
    * @param isUrgent whether their time to stop is over
    */
   vacate(shard: number, isUrgent: boolean): void;
-  /** @internal Decides whether this node serves the owner's keys. */
+  /**
+   * @internal
+   * Decides whether this node serves the owner's keys, from what the storage reports about the node's health.
+   */
   readonly host?: StorageHost | undefined;
-  /** The node has left the keys to other hosts, or takes a share again. */
+  /** Tells the owner that this node is cordoned and leaves the keys to other hosts, or (false) takes a share again. */
   standAside(isAside: boolean): void;
-  /** @internal Gives up the actors that wait for their records. */
+  /**
+   * @internal
+   * Stops the owner's actors that still wait for their records. Called when a starved node gives up its keys.
+   */
   haltLoads?(): void;
-  /** @internal Whether the owner stays on a starved node, because its own work may be the batch. */
+  /**
+   * @internal
+   * Whether the owner keeps its keys although the node is starved, because the owner's own work may be the batch that
+   * blocks the event loop.
+   */
   readonly isBusy?: boolean;
-  /** @internal Whether its locks have to stay valid even while no actor uses them. */
+  /**
+   * @internal
+   * Whether the node has to renew its tenure for this owner even while no actor runs, so that the owner's locks stay
+   * valid.
+   */
   readonly needsTenure?: boolean;
 }
 
-/** A node of another cluster holds the shard, and goes on renewing its tenure. */
+/** This node cannot lock a shard, because a running node of another cluster holds it, or is about to get it. */
 export class ForeignLockError extends Error {}
 
-/** The lock does not name the node from which it was to be inherited. */
+/**
+ * An attempt to inherit a shard's lock from a node that is down has failed, because the lock does not name that node.
+ */
 export class NotInheritedError extends Error {}
 
-/** The kinds of requests for locks. `watch` only reads. `release spare` is no longer used. */
+/**
+ * The kinds of requests for locks. Locks in the same lane share their requests. `watch` only reads whether a member
+ * still holds a lock. `release spare` is no longer used.
+ */
 export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
 
 /** A commit that locks a free shard for this node. */
 export interface LockWrite {
   /** The version of the lock before the commit. */
   readonly version: number;
-  /** Never rejects. */
+  /** Resolves with whether the commit has locked the shard. Never rejects. */
   readonly isApplied: Promise<boolean>;
 }
 
-/** Actors that wait for a shard. */
+/** The wait of actors for the lock of one shard. Its promise resolves with the term under which the shard is locked. */
 interface PendingAcquire extends PromiseWithResolvers<Term> {
   readonly since: number;
   attempts: number;
   readonly onWrite: ((write: LockWrite) => void)[];
-  /** The node that had the shard at the last attempt. */
+  /** The node that held the lock at the last attempt, for the error if the actors wait in vain. */
   holder?: string | undefined;
   watched?: Holder | undefined;
-  /** Set if the shard does not run yet, and may only take the lock from certain holders. */
+  /**
+   * Says from which holders the lock may be taken. Set only while a shard that does not run yet tries to inherit its
+   * lock.
+   */
   isFrom?: ((holder: Holder) => boolean) | undefined;
 }
 
@@ -88,29 +127,41 @@ export class ShardLock {
   readonly key: string;
   readonly #shard: number;
   readonly #clock: Clock;
-  /** Asks for the record of the lock to be read or written soon. */
+  /** Tells `ShardLocks` that the record of this lock has to be read or written soon. */
   readonly #onDue: (lock: ShardLock) => void;
   #owner: LockOwner;
-  /** Number of actors that run or load, and since when there are none. */
+  /** The number of actors of the shard that run or load, and so use the lock. */
   #users = 0;
+  /** Since when no actor has used the lock. */
   #unusedSince = 0;
-  /** Set while the record names this node, and actors may load. */
+  /**
+   * The term of the tenure under which this node holds the lock. Set while the lock's record names this node, and
+   * actors may load.
+   */
   #term: Term | undefined;
-  /** Whether the record may name the present term, and its version if this node has written it last. */
+  /** Whether the lock's record in the store may name this node's present term, so that a release has to remove it. */
   #mayBeStored = false;
+  /** The version of the lock's record, if this node has written it last. A release then needs no load. */
   #version: number | undefined;
   /** Whether the shard is given back as soon as no actor uses it. */
   #isUnwanted = false;
   #pending: PendingAcquire | undefined;
-  /** Whether the next attempt locks the shard although no actor waits for it. */
+  /** Whether the next attempt locks the shard in advance, although no actor waits for it. */
   #isAhead = false;
-  /** @internal Set if a member may take the lock without a release: until when this node leaves the record alone. */
+  /**
+   * @internal
+   * Set if this node has allowed a member to take the lock without a release: until when this node leaves the lock's
+   * record alone, so that it does not fence the member's commit.
+   */
   cededUntil: number | undefined;
   /** When this node last asked another cluster for the shard. */
   #askedAt = -Infinity;
-  /** Set while the actors stop for another cluster. */
+  /**
+   * Set while the shard's actors stop because another cluster has asked for the shard. The timer ends their time to
+   * stop.
+   */
   #vacating: Timer | undefined;
-  /** Why no actor can load, and until when. */
+  /** Set while the shard is left to another cluster: the error with which new actors fail at once, and until when. */
   #refusal: { readonly error: Error; readonly until: number } | undefined;
 
   constructor(owner: LockOwner, shard: number, clock: Clock, onDue: (lock: ShardLock) => void) {
@@ -125,32 +176,32 @@ export class ShardLock {
     return this.#owner.name;
   }
 
-  /** @internal The owner that has used the lock last. */
+  /** @internal The type, singleton or job that has used the lock last. */
   get owner(): LockOwner {
     return this.#owner;
   }
 
-  /** @internal Whether a new object would act the same, so that the node may forget this one. */
+  /** @internal Whether this object holds nothing that a new `ShardLock` would lack, so that the node may forget it. */
   get isBlank(): boolean {
     const isRefusing = this.#clock.now() < (this.#refusal?.until ?? -Infinity);
     return this.phase === "free" && this.#users === 0 && !this.#mayBeStored && !isRefusing && !this.wasAskedFor;
   }
 
-  /** `releasing`: the record has to be removed. */
+  /** Where the lock stands on this node. `releasing`: no actor uses it, and its record has still to be removed. */
   get phase(): "free" | "acquiring" | "held" | "releasing" {
     if (this.#pending !== undefined || this.#isAhead) return "acquiring";
     if (this.#isUnwanted && this.#users === 0 && this.#mayBeStored) return "releasing";
     return this.#term === undefined ? "free" : "held";
   }
 
-  /** Undefined if the lock needs no request. */
+  /** The kind of request that the lock needs next. Undefined if it needs none. */
   get lane(): Lane | undefined {
     if (this.#pending !== undefined) return this.watched === undefined ? "acquire" : "watch";
     if (this.#isAhead) return "acquire ahead";
     return this.phase === "releasing" ? "release" : undefined;
   }
 
-  /** The member that is expected to give the shard back, while actors wait. */
+  /** The member that holds the lock and is expected to give it back, while actors of this node wait for the lock. */
   get watched(): Holder | undefined {
     return this.#pending?.watched;
   }
@@ -161,7 +212,8 @@ export class ShardLock {
   }
 
   /**
-   * Counts a user, unless it throws.
+   * Counts an actor as a user of the lock, and begins to acquire the lock if necessary. Returns the term under which
+   * the shard is locked. Throws, and counts no user, while the shard is left to another cluster.
    *
    * @param owner may be another object than before, if the type was hosted again
    * @param isFrom limits the holders from which the lock is taken, until a user without such a limit enters
@@ -172,7 +224,7 @@ export class ShardLock {
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
-    // Check the term itself: after a restore, it is over before the locks are told.
+    // Check that the term is not over: after a restore of the database, the term ends before the locks are told.
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0, onWrite: [] };
@@ -182,9 +234,9 @@ export class ShardLock {
 
   /**
    * @internal
-   * Fails an attempt to inherit the lock from another holder than this one.
+   * Fails a pending attempt to inherit the lock if the lock is free, or `holder` is not a node to inherit from.
    *
-   * @returns whether it has failed
+   * @returns whether the attempt has failed
    */
   refuses(holder: Holder | undefined): boolean {
     const isFrom = this.#pending?.isFrom;
@@ -195,12 +247,19 @@ export class ShardLock {
     return true;
   }
 
-  /** @internal Calls `listener` if the first attempt for the waiting actors finds the shard free. */
+  /**
+   * @internal
+   * Registers a listener for the commit that locks the shard, so that a load can begin beside that commit. The listener
+   * is called only if the first attempt for the waiting actors finds the shard free.
+   */
   onWrite(listener: (write: LockWrite) => void): void {
     this.#pending?.onWrite.push(listener);
   }
 
-  /** @internal */
+  /**
+   * @internal
+   * Tells the listeners of {@link onWrite} that the commit of the lock was sent, if this is the first attempt.
+   */
   announce(write: LockWrite): void {
     if (this.#pending?.attempts === 0) for (const listener of this.#pending.onWrite.splice(0)) listener(write);
   }
@@ -213,7 +272,7 @@ export class ShardLock {
    */
   cede(until: number): boolean {
     if (this.phase !== "releasing") return false;
-    // The load of the member has changed the version.
+    // Forget the version of the lock's record, because the member's fencing load has changed it.
     this.#term = this.#version = undefined;
     this.cededUntil ??= until;
     return true;
@@ -253,14 +312,18 @@ export class ShardLock {
     this.#owner.vacate(this.#shard, false);
   }
 
-  /** A request is about to change the record. @returns its version, if that is known */
+  /**
+   * Called before a request changes the lock's record. The lock no longer counts as held, and its version is forgotten.
+   *
+   * @returns the version of the record before the request, if that is known
+   */
   beginRequest(): number | undefined {
     const version = this.#version;
     this.#version = this.#term = undefined;
     return version;
   }
 
-  /** A commit that names this node is being sent. */
+  /** Called when a commit that names this node in the lock is sent. From now on, a release has to remove the record. */
   writing(): void {
     this.cededUntil = undefined;
     this.#mayBeStored = true;
@@ -274,7 +337,10 @@ export class ShardLock {
     this.#pending = undefined;
   }
 
-  /** The record no longer names this node. */
+  /**
+   * Called when the lock's record no longer names this node. If another cluster has asked for the shard, that cluster
+   * now gets `ABSTAIN_MS` to take it.
+   */
   released(): void {
     this.#mayBeStored = false;
     this.#version = undefined;
@@ -325,9 +391,9 @@ export class ShardLock {
   }
 
   /**
-   * Fails actors that have waited for too long.
+   * Called after each attempt to acquire or release the lock. Fails the actors that have waited for `WAIT_MS`.
    *
-   * @returns the number of earlier attempts; undefined if no actor waits
+   * @returns the number of earlier attempts, for the backoff. Undefined if no actor waits
    */
   attemptEnded(): number | undefined {
     this.#isAhead = false;
@@ -338,7 +404,7 @@ export class ShardLock {
     return undefined;
   }
 
-  /** Fails the actors that wait. */
+  /** Fails the actors that wait for the lock. */
   fail(error: unknown): void {
     this.#pending?.reject(error);
     this.#pending = undefined;

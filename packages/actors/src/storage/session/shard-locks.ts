@@ -22,13 +22,22 @@ import type { Tenure } from "./tenure.js";
 import { type Change, type Holder, nodeIdOf, type Records, type ShardRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
-/** The first and the longest pause before the record of a shard is read again, in milliseconds. */
+/** The backoff between two attempts for the lock of a shard: the first and the longest pause, in milliseconds. */
 const AGAIN_MS = { first: 10, most: 250 };
-/** After timeouts, an attempt shrinks down to so many locks. Each attempt may have so many more than the last one. */
+/**
+ * The least limit on the locks in one attempt. Timeouts shrink the limit down to this, and each attempt raises it by
+ * this much again.
+ */
 const LEAST_AT_ONCE = 64;
-/** The most attempts of one lane at a time. A store may have only a few connections for both locks and renewals. */
+/**
+ * The most attempts of one lane that are in flight at a time. It is low, because a store may have only a few
+ * connections for both locks and renewals.
+ */
 const OVERLAPPING = 2;
-/** The number of locks that one attempt takes ahead, and the pause for each type, which spreads the work of many. */
+/**
+ * Paces the locking of shards in advance. One attempt has room for `least` to `most` locks, depending on the latency.
+ * The pause between two attempts is `pauseMs` for each type, which spreads the work of many types.
+ */
 const AHEAD = { least: 128, most: 512, pauseMs: 5 };
 
 export interface ShardLocksContext {
@@ -38,11 +47,15 @@ export interface ShardLocksContext {
   readonly others: OtherTenures;
   /** Whether another cluster may want the shards that this node does not use. */
   readonly mayHaveRival: () => boolean;
-  /** @internal Whether this node leaves, and all next owners ask for the locks that they need before it has left. */
+  /**
+   * @internal
+   * Whether this node is leaving, and can rely on all next owners to ask for the locks that they need before it has
+   * left. The node then need not remove the other locks one by one.
+   */
   readonly isLeaving: () => boolean;
   /** @internal The number of types, singletons and jobs that use the store. */
   readonly types: () => number;
-  /** @internal */
+  /** @internal Asks the member that holds locks to cede them directly. */
   readonly handover: Pick<LockHandover, "ask">;
 }
 
@@ -53,25 +66,28 @@ export interface InheritedLock {
 }
 
 /**
- * The shards in which one node may load records of one store. `one-writer.ts` says when the node may lock a shard.
- * The locks that are due in one lane share their requests, and wait for no other lane.
+ * Acquires and releases the locks of shards for one node in one store. The node may load a record only while it holds
+ * the lock of the record's shard, and `one-writer.ts` says when it may take a lock.
+ *
+ * The locks that need the same kind of request (a `Lane`) share their requests, and wait for no other lane.
  */
 export class ShardLocks {
-  /** Number of actors that run or load. */
+  /** The number of actors that run or load under any of the locks. While there are any, the node renews its tenure. */
   users = 0;
   readonly #context: ShardLocksContext;
   readonly #locks = new Map<string, ShardLock>();
-  /** When the records of locks have to be read or written. */
+  /** For each lock that needs a request, when its record has to be read or written. */
   readonly #dueAt = new Map<ShardLock, number>();
   /** The locks that a member has asked for. That member may be waiting until their records are removed. */
   readonly #asked = new WeakSet<ShardLock>();
-  /** The owners that have stopped on this node. */
+  /** The types, singletons and jobs that have stopped on this node. A sweep forgets their locks. */
   readonly #removed = new WeakSet<LockOwner>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
-  /** The attempts in progress, and their locks. A lock is in one attempt at a time. */
+  /** The attempts to acquire, watch or release locks that are in progress. */
   readonly #attempts = new Set<Promise<void>>();
+  /** The locks of the attempts in progress, with the lane of each attempt. A lock is in one attempt at a time. */
   readonly #busy = new Map<ShardLock, Lane>();
   readonly #windows = new Map<Lane, RequestWindow>();
   #aheadAt = -Infinity;
@@ -113,8 +129,8 @@ export class ShardLocks {
 
   /**
    * @internal
-   * Locks a shard that does not run yet, but only if its lock names one of certain nodes, in the last term of that
-   * node.
+   * Takes over the lock of a shard that does not run on this node yet, but only if the lock names a node that `isFrom`
+   * accepts, in the last term of that node. Such a lock can stand in for the grants of silent members.
    *
    * @returns undefined if the lock is free, or has another holder
    * @throws Error if a later attempt may succeed
@@ -165,7 +181,13 @@ export class ShardLocks {
     for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
   }
 
-  /** @internal See {@link ShardLock.cede}. @returns the keys of the locks that the member may take */
+  /**
+   * @internal
+   * Responds to a member that asks for locks: lets it take those that this node is giving back. See
+   * {@link ShardLock.cede}.
+   *
+   * @returns the keys of the locks that the member may take
+   */
   cede({ keys, latencyMs, tenure }: LockRequest): string[] {
     if (tenure !== this.#context.tenure.key) return [];
     const until = this.#now() + Math.min(2 * latencyMs, BUSY_MS);
@@ -174,7 +196,8 @@ export class ShardLocks {
       if (lock === undefined) return false;
       this.#asked.add(lock);
       this.#due(lock, until);
-      // An attempt in progress may have written the lock before the member loaded it, and would then count it as held.
+      // Cede no lock that this node is acquiring. The attempt may have written the lock before the member loaded it,
+      // and this node would then count the lock as held.
       return !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
     });
   }
@@ -190,7 +213,10 @@ export class ShardLocks {
     for (const lock of [...this.#locks.values()]) lock.termEnded();
   }
 
-  /** Resolves when the locks that are due have had an attempt. */
+  /**
+   * Resolves when each lock that is due for a request has had one attempt. A node that leaves uses this to wait for its
+   * releases.
+   */
   async settled(): Promise<void> {
     await Promise.all(this.#attempts.values());
     this.#proceed();
@@ -216,7 +242,11 @@ export class ShardLocks {
     return lock;
   }
 
-  /** @returns whether a removed owner has a lock that cannot be forgotten yet */
+  /**
+   * Forgets the unused locks of the owners that have stopped on this node.
+   *
+   * @returns whether such an owner has a lock that cannot be forgotten yet
+   */
   #forgetRemoved(): boolean {
     let hasLeftovers = false;
     for (const lock of this.#locks.values()) {
@@ -236,7 +266,8 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    // The end of the tenure frees all locks with one write. A few are removed with it, which saves their next owners a read.
+    // A node that leaves need not remove its locks one by one, because the end of its tenure frees them all with one
+    // write. If the locks are few, they are removed along with the tenure, which saves their next owners a read.
     const hasMany = this.#locks.size > BATCH_ENTRIES;
     const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
@@ -246,7 +277,8 @@ export class ShardLocks {
       } else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
-    // Let actors join an attempt that locks ahead if their own lane is full, and would begin later.
+    // If the lane `acquire` is full, let the locks that actors wait for join an attempt that locks in advance. Their
+    // own attempt would begin later.
     const joinsAhead =
       this.#windowOf("acquire").requests >= OVERLAPPING &&
       this.#windowOf("acquire ahead").requests === 0 &&
@@ -260,7 +292,8 @@ export class ShardLocks {
 
   #fillAhead(now: number): void {
     if (now >= this.#aheadAt) {
-      // On a distant store, a further attempt takes longer than many rows do.
+      // Lock more shards in one attempt the higher the latency is. On a distant store, a further attempt takes longer
+      // than many more rows do.
       const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
       this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
       this.#aheadAt = now + AHEAD.pauseMs * this.#context.types();
@@ -273,7 +306,7 @@ export class ShardLocks {
     return this.#windows.get(lane) as RequestWindow;
   }
 
-  /** Only the attempts that actors wait for overlap. */
+  /** Whether a lane may begin another attempt now. Only the attempts that actors wait for (`acquire`) may overlap. */
   #mayBegin(lane: Lane, locks: number, now: number): boolean {
     const window = this.#windowOf(lane);
     if (lane !== "acquire" || this.#atOnce < BATCH_ENTRIES) return window.requests === 0;
@@ -311,12 +344,14 @@ export class ShardLocks {
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
       this.#ahead.reset();
-      // What waits behind a request that has failed fails with it. Otherwise the waits of a stalled store would add up.
+      // Also fail the locks that are queued in this lane behind the failed request. Otherwise the timeouts of a stalled
+      // store would add up.
       const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
       for (const lock of [...locks, ...behind]) lock.fail(error);
     }
     const now = this.#now();
-    // Add jitter. Two nodes stop fencing each other only if one of them waits for longer than an attempt takes.
+    // Add jitter to the next attempt. Two nodes that want the same lock stop fencing each other only if one of them
+    // waits for longer than an attempt takes.
     const spread = 0.5 + node.random();
     for (const lock of locks) {
       const attempts = lock.attemptEnded();
@@ -328,8 +363,8 @@ export class ShardLocks {
       else {
         const againAt = now + spread * Math.max(delayMs, now - begunAt);
         const expiresAt = expiries.get(lock) ?? Infinity;
-        // Try again when the tenure expires, at the latest. If the tenure had expired already, another node has fenced
-        // its revocation, and has removed it as a rule.
+        // Try again when the holder's tenure expires, at the latest. If the tenure had expired already, another node
+        // has fenced this node's revocation, and has usually removed the tenure itself. So try again soon.
         this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
       }
     }
@@ -381,7 +416,11 @@ export class ShardLocks {
     return locks.filter((lock) => !taken.has(lock));
   }
 
-  /** Asks the members that hold locks for them. @returns the keys of the locks that they have ceded */
+  /**
+   * Asks the members that hold these locks to cede them, which is faster than waiting for their release.
+   *
+   * @returns the keys of the locks that the members have ceded
+   */
   async #askHolders(
     found: readonly { readonly lock: ShardLock; readonly holder: Holder | undefined }[],
     latencyMs: number,
@@ -397,10 +436,15 @@ export class ShardLocks {
     return new Set((await Promise.all(asking)).flat());
   }
 
-  /** @param expiries gets the times at which the tenures of the holders can be revoked */
+  /**
+   * Makes one attempt to lock shards: loads their locks, checks the holders, and writes this node into the free locks.
+   *
+   * @param expiries is filled with the times at which the tenures of the remaining holders can be revoked
+   */
   async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>): Promise<void> {
     const { others, records, tenure } = this.#context;
-    // Get a trusted term first. If a lock named a term without a record, another node would take the term for over.
+    // Get a trusted term first. If a lock named a term whose tenure record is not stored yet, another node would take
+    // the term for over, and take the lock.
     const term = await tenure.trusted();
     for (const lock of locks) lock.beginRequest();
     const sentAt = this.#now();
@@ -419,7 +463,8 @@ export class ShardLocks {
     const taken = new Map<ShardLock, Change>();
     const asked: { readonly key: string; readonly holder: ShardRecord }[] = [];
     for (const { holder, lock, version } of found) {
-      // The shard may have moved on meanwhile.
+      // Skip a lock that is no longer wanted, because the shard may have moved on during the requests. Also skip a lock
+      // that was to be inherited from another holder.
       if (lock.phase !== "acquiring" || lock.refuses(holder)) continue;
       const { key } = lock;
       const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));
@@ -446,7 +491,8 @@ export class ShardLocks {
     for (const lock of taken.keys()) lock.writing();
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
     const writing = this.#context.records.commit([...taken.values()]);
-    // Another cluster may win the lock, and an early load would then fence its actor.
+    // Let actors load beside this commit only if no other cluster may exist. Another cluster may win the lock, and an
+    // early load would then fence that cluster's actor.
     if (term.isTrusted() && !this.#context.mayHaveRival()) {
       const results = writing.catch((): boolean[] => []);
       for (const [at, [lock, { version }]] of [...taken].entries())

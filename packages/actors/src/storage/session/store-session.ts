@@ -21,7 +21,7 @@ import type { Term } from "./term.js";
 /** How long a node that leaves waits for the store to take its shards back, beyond two round trips. In milliseconds. */
 const RETURN_MS = 1_000;
 
-/** A store counts as slow if renewals take this long, in milliseconds. */
+/** `explain()` reports the store as slow if the renewals of the tenure take this long, in milliseconds. */
 const SLOW_MS = 500;
 
 const CORDONED = "this node has given its keys to other nodes";
@@ -29,7 +29,7 @@ const CORDONED = "this node has given its keys to other nodes";
 /** The part of {@link Witnesses} that a session uses. */
 export interface SessionWitnesses {
   promisedAt(nodeId: string, owner: string): number;
-  /** A store has become unavailable. */
+  /** Begins to ask the other members whether they reach the store. Called when a store has become unavailable. */
   begin(): void;
 }
 
@@ -37,19 +37,34 @@ export interface StoreSessionContext {
   readonly services: ActorServices;
   readonly probes: IdentityProbes;
   readonly store: Store;
-  /** 0 for the first store object of a node. Two objects may be the same database. */
+  /**
+   * The number of this store object on the node, from 0. It gives each object a tenure of its own, because two objects
+   * may be the same database.
+   */
   readonly place: number;
   readonly live: LiveBytes;
   readonly witnesses: SessionWitnesses;
-  /** @internal */
+  /** @internal Asks members to cede the locks of shards that have moved to this node. */
   readonly handover: LockHandover;
-  /** The store may have other alarms than it has listed. */
+  /**
+   * Called when earlier listings of alarms may be wrong, because the store has gone back in time, or was another
+   * database for a while.
+   */
   readonly onStaleListings: () => void;
 }
 
 /**
- * One node in one store. The session gives out permits: it makes sure that all hosts have this database, renews the
- * tenure of the node, and locks shards under that tenure.
+ * Everything that one node does in one store to get the right to act on records.
+ *
+ * An actor responds from memory, so it has to know that no other node has loaded its record meanwhile. Asking the store
+ * for each call would be too slow. Instead the node renews one session lease, its *tenure* (`Tenure`), and locks whole
+ * shards under that tenure (`ShardLocks`). Each record is opened with a `Permit`, which is valid for as long as the
+ * last renewal is trusted (`Term`).
+ *
+ * What has to stay true: a record is used only if this node has the database of the other hosts (`SessionIdentity`),
+ * holds the lock of the shard, and has a valid permit. A lock is taken from another node only after that node has
+ * stopped acting (`OtherTenures`, `LockHandover`). In an outage of the store, the promises of the members stand in for
+ * renewals (`Witnesses`). `one-writer.ts` has the whole argument.
  *
  * At rest, a node makes at most two requests a second, to renew its tenure. A node that runs no stored actor or job
  * only checks for alarms once an hour. A caller waits for so many requests in a row:
@@ -68,7 +83,7 @@ export class StoreSession {
   readonly tenure: Tenure;
   readonly holds: ShardLocks;
   readonly tenants = new Set<LockOwner>();
-  /** The lock owners whose keys this node has left to other hosts. */
+  /** The types, singletons and jobs for which this node is cordoned, so that other hosts have their keys. */
   readonly aside = new Set<LockOwner>();
   readonly #node: ActorRuntimeContext;
   readonly #others: OtherTenures;
@@ -152,7 +167,10 @@ export class StoreSession {
     if (this.tenants.size > 0) this.#others.watch([nodeId + this.#suffix], atMostEveryMs).catch(() => {});
   }
 
-  /** Follows the tenure of a node that is absent, or down without having left. */
+  /**
+   * Watches the tenure of a node that is absent, or down without having left, and revokes the tenure when the node is
+   * gone. See `AbsentTenures`.
+   */
   follow(nodeId: string): void {
     if (this.tenants.size > 0) this.#absent.follow(nodeId + this.#suffix);
   }
@@ -171,7 +189,10 @@ export class StoreSession {
     this.#rivals.seenAt = at;
   }
 
-  /** See {@link Rivals.isPollDue}. */
+  /**
+   * Whether a type that has last polled at `askedAt` should look for alarms that another cluster or a person has
+   * stored. See {@link Rivals.isPollDue}.
+   */
   isPollDue(askedAt: number): boolean {
     return this.#rivals.isPollDue(askedAt, this.tenants.size, this.holds.users > 0);
   }
@@ -190,14 +211,21 @@ export class StoreSession {
     this.#watchAbsent();
   }
 
-  /** Like {@link ShardLocks.enter}, once the store is known to be that of the other hosts. */
+  /**
+   * Locks a shard for an actor, like {@link ShardLocks.enter}. First waits until the store is known to be the database
+   * of the other hosts.
+   */
   async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const agreement = this.#identity.of(owner);
     if (agreement?.isAgreed === false) await agreement.agree();
     return await this.holds.enter(owner, shard, onWrite);
   }
 
-  /** @internal Like {@link ShardLocks.inherit}, once the store is known to be that of the other hosts. */
+  /**
+   * @internal
+   * Takes over the lock of a shard from a node that is down, like {@link ShardLocks.inherit}. First waits until the
+   * store is known to be the database of the other hosts.
+   */
   async inherit(
     owner: LockOwner,
     shard: number,
@@ -242,7 +270,9 @@ export class StoreSession {
 
   /**
    * @internal
-   * @returns true when a permit is valid, and false if its shard has to be locked again
+   * Checks that a permit is valid, and waits for a late renewal of the tenure if necessary.
+   *
+   * @returns true when the permit is valid, and false if its term is over, so that the shard has to be locked again
    * @throws Error if the store does not confirm the permit in time
    */
   async confirm(permit: Term): Promise<boolean> {
@@ -251,7 +281,11 @@ export class StoreSession {
     return false;
   }
 
-  /** @internal The record of the lock of a shard. Each later owner of the shard changes its version before it loads. */
+  /**
+   * @internal
+   * The id of the record that holds a shard's lock. It can be the guard of the shard's missing records, because each
+   * later owner of the shard changes its version before loading anything.
+   */
   lockIdOf(owner: LockOwner, shard: number): RecordId {
     return this.#shards.idOf(keyOf(owner, shard));
   }
@@ -266,7 +300,11 @@ export class StoreSession {
     this.holds.release(owner, shard);
   }
 
-  /** @internal Leaves the keys of a lock owner to other hosts, or takes a share of them again. */
+  /**
+   * @internal
+   * Cordons this node for a lock owner, which leaves the owner's keys to other hosts. With false, the node takes a
+   * share of the keys again.
+   */
   cordon(owner: LockOwner, isCordoned: boolean): void {
     if (isCordoned) this.aside.add(owner);
     else this.aside.delete(owner);
@@ -276,9 +314,10 @@ export class StoreSession {
 
   /**
    * @internal
-   * Cordons lock owners, and frees all shards without a request to the store. The actors of other owners restart.
+   * Lets a starved node give up its keys at once: cordons the node for these lock owners, and ends the term, which
+   * frees all shards without a request to the store. The actors of other owners restart.
    *
-   * @returns what the members have to be told
+   * @returns the ended term, which the members have to be told so that they can revoke it. Undefined without a term
    */
   resign(owners: readonly LockOwner[]): EndedTerm | undefined {
     const ended = this.tenure.resign();
@@ -292,22 +331,33 @@ export class StoreSession {
     return ended;
   }
 
-  /** @internal A member has resigned. */
+  /**
+   * @internal
+   * Notes that a starved member has ended its term, so that this node can take the member's locks without waiting.
+   */
   noteEnded(ended: EndedTerm): void {
     this.#others.noteEnded(ended);
   }
 
-  /** @internal See `OtherTenures.expiredAt`. */
+  /**
+   * @internal
+   * When this node last found an expired tenure, which is a sign that a node has crashed. See `OtherTenures.expiredAt`.
+   */
   get crashSeenAt(): number {
     return this.#others.expiredAt;
   }
 
-  /** @internal Whether the store does not respond, and no other host is known to reach it. */
+  /**
+   * @internal
+   * Whether the store does not respond to this node, and no other host of a lock owner is known to reach it.
+   */
   isUnavailableFor(owner: LockOwner): boolean {
     return this.tenure.isUnavailable && !this.aside.has(owner) && !this.#identity.of(owner)?.isAside;
   }
 
-  /** Why the store is not that of the other hosts of a lock owner. */
+  /**
+   * Why this node's store is not the database of the other hosts of a lock owner. Undefined if no difference is known.
+   */
   mismatchOf(owner: LockOwner): string | undefined {
     return this.#identity.of(owner)?.problem;
   }
@@ -316,12 +366,17 @@ export class StoreSession {
     return this.mismatchOf(owner) !== undefined || this.#identity.of(owner)?.isAside === true;
   }
 
-  /** @internal Why this node cannot use the store until a person acts. An outage is no such reason. */
+  /**
+   * @internal
+   * For readiness probes: why this node cannot use the store until a person acts, such as a wrong database or a missing
+   * table. Undefined if there is no such reason. An outage is none.
+   */
   probe(): string | undefined {
     const { requests, tenants, tenure } = this;
     if (tenants.size === 0) return undefined;
     this.#identity.verifyIfIdle();
-    // The renewals tell whether the whole store fails, and when it works again.
+    // One misconfigured request proves little. Renew the tenure, because the renewals tell whether the whole store
+    // fails, and when it works again.
     if (requests.isMisconfigured) this.suspect();
     return this.#identity.mismatch ?? (requests.isMisconfigured && tenure.isUnavailable ? requests.problem : undefined);
   }
@@ -333,7 +388,10 @@ export class StoreSession {
     this.aside.delete(owner);
   }
 
-  /** Resolves when the shards that were released are free for their next owners, or after a time. */
+  /**
+   * Lets a node that leaves wait until the shards that it has released are free for their next owners. Resolves after
+   * `RETURN_MS` and two round trips at the latest.
+   */
   returned(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#node.clock.schedule(RETURN_MS + 2 * this.tenure.latencyMs, resolve);
@@ -375,7 +433,7 @@ export class StoreSession {
   async #giveBack(): Promise<void> {
     // The end of the tenure frees all shards with one write, so it does not wait for the records of the shards.
     await Promise.all([this.holds.settled(), this.tenure.endIfUnused()]);
-    // Try again, because an attempt that was in progress may have needed the tenure.
+    // Try again to end the tenure, because an attempt for locks that was in progress may have needed it the first time.
     await this.tenure.endIfUnused();
   }
 }

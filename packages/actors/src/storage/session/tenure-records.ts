@@ -1,49 +1,62 @@
 import type { RecordId, StoredRecord, WriteResult } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
 
-/** The version of both kinds of records; see docs/reference/stored-form.md. */
+/** The version of the stored format of tenure records and lock records; see docs/reference/stored-form.md. */
 const FORMAT = 1;
 
-/** One uninterrupted tenure of a node: the key of the node's record, and a number that never repeats for that key. */
+/**
+ * Names the holder of a lock. `tenure` is the key of the node's tenure record. `term` numbers one uninterrupted period
+ * of that tenure, and never repeats for the key.
+ */
 export interface Holder {
   readonly tenure: string;
   readonly term: number;
 }
 
-/** The record that a node renews. */
+/** The stored form of a tenure (session lease): the record that a node renews to keep all its locks valid. */
 export interface TenureRecord {
-  /** Its address, for people. */
+  /** The address of the node, for logs and error messages. */
   readonly node: string;
   readonly term: number;
-  /** Changes with each renewal. */
+  /** A counter that grows with each renewal, so that other nodes can see that the node is alive. */
   readonly beat: number;
   /** How long the node trusts this renewal, from when it was sent. */
   readonly trustMs: number;
-  /** Number of members that the node reaches, with itself. */
+  /**
+   * The number of members that the node reaches, itself included. If two clusters want a shard, the larger one gets it.
+   */
   readonly side: number;
-  /** The keys of the shards that nodes of another cluster ask it to give up. */
+  /** The keys of the shards that nodes of another cluster ask the node of this tenure to give up. */
   readonly asked?: readonly string[];
 }
 
-/** A term that its node has ended without a request to the store. No renewal of the term has a higher beat. */
+/**
+ * A term that a starved node has ended without a request to the store. The node sends this to the members, so that they
+ * can revoke the tenure at once. No renewal of the term has a higher `beat`.
+ */
 export interface EndedTerm extends Holder {
   readonly beat: number;
 }
 
-/** The record of a shard in which a node may run actors. */
+/** The stored form of a shard's lock. It names the node that may run the shard's actors. */
 export interface ShardRecord extends Holder {
-  /** Set if the holder has asked another cluster for the shard. Only a larger cluster can ask for it back. */
+  /**
+   * Set if the holder has got the shard by asking another cluster for it. Only a larger cluster can ask for it back.
+   */
   readonly isTaken?: true;
 }
 
 export interface Change {
   readonly key: string;
   readonly version: number;
-  /** Null removes the record. */
+  /** The new content of the record. Null removes the record. */
   readonly state: string | null;
 }
 
-/** One collection of records. No name of a type contains `$/`. */
+/**
+ * Reads and writes one internal collection of the store: the tenures, or the locks of shards. Their names contain `$/`,
+ * which no name of a type does.
+ */
 export class Records<Content extends TenureRecord | ShardRecord> {
   readonly #requests: StoreQueue;
   readonly #collection: string;
@@ -67,12 +80,12 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     this.#isValid = isValid;
   }
 
-  /** Whether {@link read} disturbs no writer. */
+  /** Whether the store has `peek`, so that {@link read} does not fence the writer of a record. */
   get canPeek(): boolean {
     return this.#requests.canPeek;
   }
 
-  /** Why a renewal has not succeeded, as part of a sentence. */
+  /** Why a renewal of the tenure has not succeeded, as part of a sentence for an error message. */
   get whyLate(): string {
     return this.#requests.problem ?? `${this.#requests.name} does not respond`;
   }
@@ -86,7 +99,11 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     return this.#requests.ask((store, request) => store.claim(keys.map(this.idOf), request));
   }
 
-  /** @returns for each change, whether it was applied */
+  /**
+   * Writes or removes records in one request, each only if it still has the given version.
+   *
+   * @returns for each change, whether it was applied
+   */
   async commit(changes: readonly Change[]): Promise<boolean[]> {
     if (changes.length === 0) return [];
     const writes = changes.map(({ key, state, version }) => {
@@ -96,7 +113,10 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     return results.map((result) => result === "ok");
   }
 
-  /** Reads states. Without `peek`, this fences the next commit of each record, whose writer then loads it again. */
+  /**
+   * Reads the states of records, with null for a missing one. If the store lacks `peek`, this fences the next commit of
+   * each record, whose writer then loads the record again.
+   */
   async read(keys: readonly string[]): Promise<readonly (string | null)[]> {
     const ids = keys.map(this.idOf);
     return await this.#requests.ask(async (store, request) => {
@@ -114,25 +134,32 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     return JSON.stringify({ format: FORMAT, ...content });
   }
 
-  /** @throws Error if the state is damaged, or of a later release */
+  /**
+   * Parses the stored state of a tenure or a lock. Undefined if the record has no state.
+   *
+   * @throws Error if the state is damaged, or of a later release
+   */
   parse(key: string, state: string | null): Content | undefined {
     if (state === null) return undefined;
     let content: (Content & { format?: unknown }) | undefined;
     try {
       content = Object(JSON.parse(state));
     } catch {
-      // Reported below.
+      // Invalid JSON is reported below, like any other damaged state.
     }
     if (content?.format === FORMAT && this.#isValid(content)) return content;
     const what = `the record ${JSON.stringify(key)} in ${this.#collection} of ${this.#requests.name} cannot be read`;
     throw new Error(`${what}. Upgrade Rollcall on this node, or delete the record if it is damaged`);
   }
 
-  /** @internal */
+  /** @internal The id in the store of the record with this key. */
   readonly idOf = (key: string): RecordId => ({ collection: this.#collection, key });
 }
 
-/** The id of the node whose tenure has a key. Its second store object adds a number. */
+/**
+ * The id of the node to which a tenure belongs. The key of a tenure is that id, followed by `/1`, `/2` and so on for
+ * the node's further store objects.
+ */
 export function nodeIdOf(tenure: string): string {
   return tenure.replace(/\/\d+$/, "");
 }

@@ -8,30 +8,44 @@ import { RENEW_MS, TRUST_MS, trustedUntil } from "./one-writer.js";
 import type { EndedTerm, Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
-/** The least time between two attempts, in milliseconds. */
+/**
+ * The least time between two attempts to renew the tenure, in milliseconds. A fenced renewal, or one that was confirmed
+ * too late, can be repeated sooner.
+ */
 const RETRY_MS = 20;
-/** After so many fenced renewals in a row, actors no longer wait for one. */
+/** After so many fenced renewals in a row, the actors that wait for a trusted term fail. */
 const MAX_CONFLICTS = 10;
-/** A timer that is this late shows that the process has stood still, in milliseconds. */
+/**
+ * A timer that fires this late shows that the process has stood still, in milliseconds. A renewal that is late for that
+ * reason does not show at once that the store is unavailable.
+ */
 const STALL_MS = 200;
 
 export interface TenureContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "guard" | "members" | "random" | "self" | "settings">;
   readonly records: Records<TenureRecord>;
   readonly key: string;
-  /** Whether the node needs its tenure now. */
+  /**
+   * Whether the node needs its tenure now, as when stored actors run. Otherwise the tenure is removed instead of
+   * renewed.
+   */
   readonly isNeeded: () => boolean;
-  /** The term has ended. @param isLost whether another node has found it expired */
+  /**
+   * Called when the term has ended, so that all locks of the term are void.
+   *
+   * @param isLost whether another node has found the tenure expired, and has revoked it
+   */
   readonly onEnd: (isLost: boolean) => void;
-  /** Another cluster asks for these shards. */
+  /** Called when a renewal finds that another cluster asks this node to give up these shards. */
   readonly onAsked: (shards: readonly string[]) => void;
-  /** The store has stopped responding to this node. */
+  /** Called when the store has stopped responding to this node's renewals. */
   readonly onUnavailable: () => void;
 }
 
 /**
- * The record of one node in one store. The node renews it for as long as it needs it, and removes it afterwards. The
- * renewals also tell whether the store works for this node.
+ * The tenure (session lease) of this node in one store: one record that keeps all shard locks of the node valid. The
+ * node renews the record for as long as it needs it, and removes it afterwards. The renewals also tell whether the
+ * store works for this node.
  *
  * While a renewal is late, calls and outputs wait for up to 90 % of `settings.actors.callTimeoutMs`. Then a call that
  * has not begun fails with `STORE_UNAVAILABLE`, and a call whose method has run fails with `NOT_CONFIRMED`. A node that
@@ -41,19 +55,26 @@ export interface TenureContext {
  */
 export class Tenure {
   term: Term | undefined;
-  /** Whether two attempts in a row have failed, or the present request takes longer than a renewal is trusted. */
+  /**
+   * Whether the store counts as unavailable to this node: two renewals in a row have failed, or the present request
+   * takes longer than a renewal is trusted.
+   */
   isUnavailable = false;
   /** @internal When the store has last become unavailable. */
   lostAt = -Infinity;
-  /** @internal The duration of the faster one of the last two renewals, in milliseconds. */
+  /** @internal The latency of the store: the duration of the faster one of the last two renewals, in milliseconds. */
   latencyMs = 0;
-  /** When the last renewal succeeded, and since when all have. */
+  /** When the last renewal of the tenure succeeded. */
   workedAt = -Infinity;
+  /** Since when all renewals have succeeded. Infinite after a failure, and while the node has no tenure. */
   worksSince = Infinity;
   readonly #context: TenureContext;
   readonly #next: DeadlineTimer;
   readonly #late: DeadlineTimer;
-  /** The version of the record. Undefined after a request has failed or was fenced. */
+  /**
+   * The version of the tenure's record, which the next renewal expects. Undefined after a request has failed or was
+   * fenced: the record has to be loaded first then.
+   */
   #version: number | undefined;
   #lastMs = 0;
   #beat = 0;
@@ -61,14 +82,18 @@ export class Tenure {
   /** Whether the term has to end with the next attempt, whatever its record says. */
   #isVoid = false;
   #trustMs: number = TRUST_MS.least;
-  /** Number of attempts in a row that have failed, and that were fenced. */
+  /** The number of attempts to renew the tenure that have failed in a row. */
   #failures = 0;
+  /** The number of attempts to renew the tenure that were fenced in a row. */
   #conflicts = 0;
   #attemptAt = -Infinity;
   #attempt: Promise<void> | undefined;
   #awaited: PromiseWithResolvers<Term> | undefined;
   #neededUntil = -Infinity;
-  /** Whether the present request has outlasted a pause. */
+  /**
+   * Whether the present request has been late once already, as after a pause of the process. No further pause is
+   * excused.
+   */
   #hasPaused = false;
   #isStopped = false;
 
@@ -91,18 +116,25 @@ export class Tenure {
     return this.#context.key;
   }
 
-  /** @internal Whether the present renewal is late, or the last one has taken longer than the time between two. */
+  /**
+   * @internal
+   * Whether the store is slow for this node: the present renewal is late, or the last renewal has taken longer than the
+   * time between two renewals.
+   */
   get isSlow(): boolean {
     return this.#hasPaused || this.#trustMs > 4 * RENEW_MS;
   }
 
-  /** Number of members that this node reaches, with itself. */
+  /** The size of this node's side of the cluster: the number of members that it reaches, itself included. */
   get side(): number {
     const { guard, members } = this.#context.node;
     return [...members()].filter(isLiving).length - (guard?.().missing ?? 0);
   }
 
-  /** Resolves with a term that is trusted. Rejects with the error of the next attempt. */
+  /**
+   * Resolves with a trusted term, under which shards can be locked. Begins or renews the tenure if necessary, and
+   * rejects if that attempt fails.
+   */
   trusted(): Promise<Term> {
     if (this.term?.isTrusted() === true) return Promise.resolve(this.term);
     if (this.#isStopped) return Promise.reject(new Error("the system has shut down"));
@@ -111,13 +143,16 @@ export class Tenure {
     return this.#awaited.promise;
   }
 
-  /** Renews for a while, to learn whether the store works. */
+  /** Renews the tenure for `forMs` even if no actor needs it, to learn whether the store works. */
   probe(forMs: number): void {
     this.#neededUntil = Math.max(this.#neededUntil, this.#context.node.clock.now() + forMs);
     if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RENEW_MS);
   }
 
-  /** Removes the record now unless it is needed, so that the next owners of its shards do not wait. */
+  /**
+   * Removes the tenure's record now unless the node needs it, so that the next owners of the node's shards do not wait
+   * for its expiry.
+   */
   async endIfUnused(): Promise<void> {
     await this.#attempt;
     if (this.#attempt === undefined && !this.#context.isNeeded() && this.#awaited === undefined) {
@@ -127,14 +162,21 @@ export class Tenure {
     await this.#attempt;
   }
 
-  /** Ends the term, because the records of its shards and actors may not be what this node has written. */
+  /**
+   * Ends the term, which voids its locks. A later renewal begins a new term. Needed after a rollback of the store,
+   * because the records of locks and actors may not be what this node has written.
+   */
   restart(): void {
     this.#isVoid = true;
     this.term?.end();
     if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RETRY_MS);
   }
 
-  /** @internal Ends the term at once, so that other nodes may revoke it before it expires. */
+  /**
+   * @internal
+   * Ends the term at once, without a request to the store. Returns what the members have to know to revoke the tenure
+   * before it expires.
+   */
   resign(): EndedTerm | undefined {
     this.restart();
     return this.term && { tenure: this.key, term: this.term.number, beat: this.#beat };
@@ -163,7 +205,11 @@ export class Tenure {
     });
   }
 
-  /** @returns the time from the start of this attempt to that of the next one */
+  /**
+   * Makes one attempt to renew the tenure.
+   *
+   * @returns the time from the start of this attempt to the start of the next one, in milliseconds
+   */
   async #renew(): Promise<number> {
     const { clock, random } = this.#context.node;
     try {
@@ -194,12 +240,17 @@ export class Tenure {
     }
   }
 
-  /** Learns what has happened to the record. @returns its version */
+  /**
+   * Loads the tenure's record to learn what has happened to it: whether it was revoked or rolled back, or another
+   * cluster asks for shards.
+   *
+   * @returns the version for the next renewal
+   */
   async #claim(): Promise<number> {
     const { key, node, onAsked, records } = this.#context;
     const sentAt = node.clock.now();
     const [{ state, version }] = (await this.#watched(records.claim([key]))) as [StoredRecord];
-    // Before the first renewal, only this request tells the latency.
+    // Measure this load as the store's latency, because there is no renewal to measure yet.
     if (this.#beat === 0) this.#measured(node.clock.now() - sentAt);
     const record = this.term && records.parse(key, state);
     const isSame = record !== undefined && record.term === this.term?.number;
@@ -210,7 +261,11 @@ export class Tenure {
     return version;
   }
 
-  /** @returns undefined if the write was fenced */
+  /**
+   * Writes one renewal of the tenure, and extends the trust if the store confirms it.
+   *
+   * @returns the renewed term. Undefined if the write was fenced
+   */
   async #write(version: number): Promise<Term | undefined> {
     const { key, node, records } = this.#context;
     const { clock, self } = node;

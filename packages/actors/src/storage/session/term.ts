@@ -2,8 +2,8 @@ import { type Clock, DeadlineTimer } from "@rollcall/core";
 import type { PermitState, PermitWaiter } from "./permit.js";
 
 /**
- * One uninterrupted tenure, and the permit of all records that were opened under it. While a term is trusted, no other
- * node loads a record in the shards that were locked under it.
+ * One uninterrupted period of a node's tenure (session lease). It is also the permit of all records that were opened in
+ * that period: while a term is trusted, no other node loads a record in the shards that were locked under it.
  */
 export class Term {
   readonly number: number;
@@ -15,7 +15,11 @@ export class Term {
   #waiters = new Set<PermitWaiter>();
   #trustedUntil = -Infinity;
 
-  /** @param patienceMs how long calls and outputs wait for a late renewal before they fail */
+  /**
+   * Begins a term, which is not trusted until {@link trustUntil} is called.
+   *
+   * @param patienceMs how long calls and outputs wait for a late renewal before they fail
+   */
   constructor(number: number, clock: Clock, patienceMs: number, whyLate: () => string) {
     this.#patienceMs = patienceMs;
     this.number = number;
@@ -28,23 +32,29 @@ export class Term {
     return this.#phase === "over";
   }
 
-  /** Whether nothing should wait for a renewal any longer. Only meaningful while the term is not trusted. */
+  /**
+   * Whether calls and outputs should fail instead of waiting any longer for a renewal. Only meaningful while the term
+   * is not trusted.
+   */
   get isOverdue(): boolean {
     return this.#phase !== "current";
   }
 
-  /** @internal */
+  /** @internal Why the renewal of the term is late, as part of a sentence for an error message. */
   get reason(): string {
     return this.#whyLate();
   }
 
-  /** @internal */
+  /** @internal Whether actors may act under this term, have to wait for a renewal, or have to fail. */
   state(): PermitState {
     if (this.isTrusted()) return "valid";
     return this.isOverdue ? "lost" : "waiting";
   }
 
-  /** Reads the clock each time, so that the result is right after a pause, too. */
+  /**
+   * Whether the node may still act on the records of this term. Reads the clock each time, so that the result is right
+   * after a pause of the process, too.
+   */
   isTrusted(): boolean {
     return this.#clock.now() < this.#trustedUntil;
   }
@@ -54,7 +64,11 @@ export class Term {
     this.#patience.ringBy(this.#clock.now() + this.#patienceMs);
   }
 
-  /** Waits for a late renewal. @returns whether the term is trusted */
+  /**
+   * Waits while a renewal is late, until the term is trusted again, overdue or over.
+   *
+   * @returns whether the term is trusted
+   */
   async settled(): Promise<boolean> {
     for (;;) {
       const state = this.state();

@@ -2,10 +2,13 @@ import type { StoreQueue } from "../io/store-queue.js";
 import { UNUSED_MS } from "./shard-lock.js";
 import type { Tenure } from "./tenure.js";
 
-/** The number of reads at a time that make a store open its connections, and how often they are sent. */
+/** How a new host makes its store open connections: it sends so many `reads` at a time, in so many `rounds`. */
 const WARM_UP = { reads: 5, rounds: 2 };
 
-/** Returns a function that begins the tenure, and lets the store open its connections. A login takes several round trips. */
+/**
+ * Returns a function that prepares a slow store for the first calls: it begins the tenure, and makes the store open its
+ * connections. Otherwise the calls would wait for a login, which takes several round trips.
+ */
 export function warmUpOf(requests: StoreQueue, tenure: Tenure): (collection: string) => Promise<unknown> {
   let reading: Promise<unknown> | undefined;
   return (collection) => {

@@ -11,20 +11,37 @@ import { type EndedTerm, nodeIdOf } from "./tenure-records.js";
 import type { Relief, Vitals } from "./vitals.js";
 
 const TOPIC = "$tenure";
-/** The time between two questions to a member, in milliseconds. */
+/**
+ * How often a node with an unavailable store or a blocked event loop asks each member about the store, in milliseconds.
+ */
 const ASK_EVERY_MS = 250;
-/** A response says how things stand for this long, in milliseconds in which this process runs. */
+/**
+ * How long a member's response about the store counts as current, in milliseconds. Time in which this process was
+ * blocked is not counted.
+ */
 const FRESH_MS = 2_000;
-/** How often this node reads the record of a member that cannot renew it, in milliseconds. */
+/**
+ * How often this node reads the tenure of a member that cannot renew it, in milliseconds. The wait for the tenure's
+ * expiry has then begun before the member gives its keys up.
+ */
 const WATCH_EVERY_MS = 4_000;
-/** A member whose process has ended is down within this time of its last response, in milliseconds. */
+/**
+ * A member whose process has ended is down within this time of its last response, in milliseconds. A member that is
+ * downed later may have been cut off instead, and may have taken shards.
+ */
 const LAST_WORD_MS = 5_000;
-/** An idle node notices the loss of its store with the first call of a new member, within this time. In milliseconds. */
+/**
+ * How long an idle node may take to notice that it has lost its store, in milliseconds. It notices with the first call
+ * of a new member, so a member that has joined this much earlier still counts as its replacement.
+ */
 const FIRST_CALL_MS = 60_000;
-/** A member that does not respond is asked at most so many times. */
+/** The most questions to one member that may be without a response. The member is not asked again until it responds. */
 const MAX_OPEN = 8;
 
-/** Whether a member reaches the store of a lock owner. A member omits the owners that it does not host. */
+/**
+ * What a member says of the store of one lock owner: it `works` and the member could take keys, it is `unavailable`, or
+ * neither is certain. A member omits the owners that it does not host.
+ */
 type Reach = "works" | "unavailable" | "unknown";
 
 type Message =
@@ -32,17 +49,20 @@ type Message =
       readonly kind: "question";
       readonly number?: number;
       readonly tenants: readonly string[];
-      /** Set if the node has just been blocked: for how long, in milliseconds. Its next question may be late, too. */
+      /**
+       * Set if the event loop of the asking node has just been blocked: for how long, in milliseconds. Its next
+       * question may be late, too.
+       */
       readonly blockedMs?: number;
     }
   | {
       readonly kind: "response";
-      /** That of the question. Older releases omit it. */
+      /** The number of the question that this response belongs to. Older releases omit it. */
       readonly number?: number | undefined;
       readonly reach: readonly (readonly [string, Reach])[];
       readonly mayHaveRival: boolean;
       readonly isCalm?: boolean;
-      /** The lock owners whose keys the member has left to other hosts. */
+      /** The lock owners for which the responding member is cordoned, so that it cannot take their keys. */
       readonly aside?: readonly string[];
     }
   | ({ readonly kind: "resigned" } & EndedTerm);
@@ -54,27 +74,35 @@ interface Question {
   readonly tenants: ReadonlySet<string>;
 }
 
-/** A member, as this node has asked it. */
+/** What this node has asked one member about the store, and what the member has last responded. */
 interface Witness {
-  /** The questions without a response, oldest first. */
+  /** The questions to the member that have had no response yet, oldest first. */
   readonly open: Question[];
   reach: ReadonlyMap<string, Reach>;
   aside?: readonly string[] | undefined;
-  /** Whether a block of this node came between the last question and its response. */
+  /** Whether this node's event loop was blocked between the last question and its response. */
   wasLate?: boolean;
   isCalm?: boolean;
-  /** When the question of the latest response was sent, less all blocks until then. */
+  /**
+   * When the question of the latest response was sent, on a clock that leaves out the blocks of this node's event loop.
+   * It tells whether the response is still current.
+   */
   askedAt: number;
-  /** By store, when this node sent the last question to which the member has promised to take no shard there. */
+  /**
+   * For each store, when this node sent the last question to which the member has responded with a promise to take no
+   * shard there. These promises extend the trust of this node's term in an outage.
+   */
   readonly vouchedAt: Map<StoreSession, number>;
 }
 
 /**
- * What the members tell a node whose store is unavailable, or whose event loop is blocked.
+ * Asks the other members how they fare while this node's store is unavailable, or its event loop is blocked. Also
+ * responds to their questions.
  *
- * - If none of them reaches the store either, their responses extend the trust of the node: see `one-writer.ts`.
+ * - If no member reaches the store either, their responses extend the trust of this node's term, so that reads go on:
+ *   see `one-writer.ts`.
  * - The responses also say whether other hosts could serve the keys. The `HostMachine` of each type then decides
- *   whether the node rests.
+ *   whether this node is cordoned.
  *
  * With the default downing strategy, a member that was downed for its silence may still be running, and may reach the
  * store. So the other nodes cannot trust their memory during an outage of the store:
@@ -89,13 +117,25 @@ export class Witnesses {
   readonly #send: (to: string, message: Message) => boolean;
   readonly #timer: DeadlineTimer;
   readonly #witnesses = new Map<string, Witness>();
-  /** When each member came up, if this node has seen that. */
+  /**
+   * When each member came up, if this node has seen that. A member that came up after this node lost its store may be
+   * this node's replacement.
+   */
   readonly #joinedAt = new Map<string, number>();
-  /** By member and owner, when this node last said that it cannot take a shard. */
+  /**
+   * By member and lock owner, when this node last told the member that it cannot take a shard. That is a promise, and
+   * this node takes no shard of the member until `promiseEndsAt`.
+   */
   readonly #promisedAt = new Map<string, Map<string, number>>();
-  /** When a member last went down that may have taken shards. Only a renewal shows that it has not. */
+  /**
+   * When a member last went down that may have taken shards of this node. Promises extend no trust from then on, until
+   * a renewal of the tenure shows that the member has taken none.
+   */
   #lostAt = -Infinity;
-  /** The sum of the blocks that have delayed ticks. A busy process has only one tick after each block. */
+  /**
+   * For how long the event loop has been blocked in all, as far as that has delayed ticks. This time does not age the
+   * responses of members, because a busy process has only one tick after each block.
+   */
   #blockedSumMs = 0;
   #inheritedAt = -Infinity;
   #questions = 0;
@@ -107,7 +147,7 @@ export class Witnesses {
     this.#timer = new DeadlineTimer(services.node.clock, (now, dueAt) => this.#tick(now, pauses.check(now, dueAt)));
     this.#send = services.connect(TOPIC, {
       receive: (from, message) => this.#receive(from, message as Message),
-      // A member that lacks the topic has no store, and so can take no shard.
+      // Count a member that lacks this topic as promising to take no shard: it has no store, and so cannot take one.
       absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
     });
     services.onChange((change) => this.#changed(change));
@@ -137,7 +177,10 @@ export class Witnesses {
     return this.#services.node.guard?.().loop?.isCalm?.() !== false;
   }
 
-  /** Whether a node that is no member may be running, and would not ask before it takes a shard. */
+  /**
+   * Whether a node outside the cluster may be running. Such a node would take a shard without asking, so the promises
+   * of the members are not enough then.
+   */
   #mayHaveRival(): boolean {
     const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now() < rivalAt + RIVAL_MS);
     return isSeen || this.#services.node.guard?.().mayHaveRival === true;
@@ -157,12 +200,16 @@ export class Witnesses {
     }
   }
 
-  /** Whether a member that is down may have downed this node instead, and reached the store. */
+  /**
+   * Whether a member that has gone down may have taken this node's shards: it may be running, have downed this node
+   * instead, and have reached the store.
+   */
   #mayHaveTaken(nodeId: string): boolean {
     const { guard, hasLeft } = this.#services.node;
     const { keepsOneSide = false, mayHaveRival = true, rivalUntil = Infinity } = guard?.() ?? {};
     if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now())) return false;
-    // A firewall can make a member look dead, but hardly one that has just been without the store, too.
+    // Count the member as dead only if it has lately said that it lacks the store, too. A firewall can make a member
+    // look dead, but hardly a member that has just been without the store.
     const vouchedAt = Math.max(...(this.#witnesses.get(nodeId)?.vouchedAt.values() ?? []));
     return mayHaveRival || vouchedAt < this.#now() - LAST_WORD_MS;
   }
@@ -172,7 +219,9 @@ export class Witnesses {
     this.#blockedSumMs += blockedMs;
     const loop = this.#loop();
     const troubled = [...this.#sessions()].filter(({ aside, holds, tenants, tenure }) => {
-      // All nodes are blocked when they start or leave together. They have no actors to give away then, or do so anyway.
+      // A blocked event loop is a reason to ask the members only while this node runs stored actors, and is not
+      // leaving. All nodes are blocked when they start or leave together, and have no actors to give away then, or do
+      // so anyway.
       const mayRest = holds.users > 0 && member(self.id)?.status !== "leaving";
       return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0) || (loop !== "free" && mayRest);
     });
@@ -188,13 +237,20 @@ export class Witnesses {
     this.#timer.ringAt(now + ASK_EVERY_MS);
   }
 
-  /** Repeats a question without a response, because a node ignores the questions of a member that it does not know yet. */
+  /**
+   * Whether to send a member another question. A question without a response is repeated after `FRESH_MS`, because a
+   * node ignores the questions of a member that it does not know yet.
+   */
   #isDue({ open }: Witness): boolean {
     const last = open.at(-1);
     return last === undefined || (open.length < MAX_OPEN && !this.#isFresh(last.at - last.blockedSumMs));
   }
 
-  /** @param at a time, less all blocks until then */
+  /**
+   * Whether a question was sent within the last `FRESH_MS`, without counting the blocks of the event loop.
+   *
+   * @param at when the question was sent, less all blocks until then
+   */
   #isFresh(at: number): boolean {
     return at > this.#now() - this.#blockedSumMs - FRESH_MS;
   }
@@ -222,7 +278,8 @@ export class Witnesses {
     }
     const witness = this.#witnesses.get(from);
     if (message.kind !== "response" || witness === undefined) return;
-    // A response without a number counts for the oldest question, which can only shorten the trust.
+    // An older release does not number its responses. Count such a response for the oldest open question, which can
+    // only shorten the trust.
     const position =
       message.number === undefined ? 0 : witness.open.findIndex(({ number }) => number === message.number);
     const question = witness.open.splice(0, position + 1).at(-1);
@@ -242,10 +299,11 @@ export class Witnesses {
       // enough for a trusted term.
       if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
     }
-    // The next tick would cost a starved node another block.
-    if (this.#loop() === "starved") for (const session of this.#sessions()) this.#examine(session, 0, 0);
-    // Ask again at once. The tick after the block has found this question open, and the next tick may follow another
+    // On a starved node, decide at once whether to give up the keys. Waiting for the next tick would cost another
     // block.
+    if (this.#loop() === "starved") for (const session of this.#sessions()) this.#examine(session, 0, 0);
+    // If a block has delayed this response, ask the member again at once. The tick after the block has sent no
+    // question, because this one was still open, and the next tick may follow another block.
     if (witness.wasLate && this.#loop() !== "free") this.#ask(from, tenants, this.#blockedSumMs - blockedSumMs);
   }
 
@@ -259,8 +317,8 @@ export class Witnesses {
       // Begin to time the tenure of the asking node, so that it has expired when that node gives its keys up.
       if (works) session.watch(to, WATCH_EVERY_MS);
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
-        // Keep renewing until the next question. A busy node reads this response after its next block, and asks again
-        // after the block that follows.
+        // Keep renewing the own tenure until the next question, so that this node then knows whether the store works. A
+        // busy node reads this response after its next block, and asks again after the block that follows.
         tenure.probe(Math.min(2 * RENEW_MS + 3 * blockedMs, TRUST_MS.most));
         const canTake = works && !aside.has(owner) && this.#loop() === "free";
         if (!tenure.isUnavailable) reach.push([owner.name, canTake ? "works" : "unknown"]);
@@ -298,7 +356,10 @@ export class Witnesses {
     term.trustUntil(vouchedUntil(vouchedAt));
   }
 
-  /** Reports to the host of each lock owner, and carries out its decision. */
+  /**
+   * Reports this node's health to the `StorageHost` of each lock owner, and cordons the node or lets it serve again, as
+   * that host decides.
+   */
   #examine(session: StoreSession, sinceMs: number, blockedMs: number): void {
     const { logger } = this.#services.node;
     const starved: LockOwner[] = [];
@@ -322,7 +383,10 @@ export class Witnesses {
     if (starved.length > 0) this.#resign(session, starved);
   }
 
-  /** Frees all locks with one message. Each step that waits for a timer or the store would cost another block. */
+  /**
+   * Gives up the keys of a starved node, and frees all its locks with one message to each member. Each step that waited
+   * for a timer or the store would cost another block of the event loop.
+   */
   #resign(session: StoreSession, owners: readonly LockOwner[]): void {
     const details = { store: session.requests.name, types: owners.map(({ name }) => name) };
     const what = "the event loop of this node is blocked nearly all the time, so other nodes get its stored keys";
@@ -338,8 +402,8 @@ export class Witnesses {
       isCalm: this.#isCalm(),
       isStarved: this.#loop() === "starved",
       isTooSlow: owner.isBusy !== true && (isSlow || takers.every(({ wasLate }) => wasLate)),
-      // A node can be too busy to finish any request within its timeout. Its blocks are its own fault, and so they
-      // count before any member has responded.
+      // Count the blocks of this node as time without the store even before any member has responded. A node can be too
+      // busy to finish any request within its timeout, and its blocks are its own fault.
       lackedMs: isUnavailable ? blockedMs + (takers.length > 0 ? sinceMs : 0) : 0,
       worksSince,
       inheritedAt: this.#inheritedAt,
@@ -347,7 +411,11 @@ export class Witnesses {
     };
   }
 
-  /** @returns as `takers` the members that have lately said that they could serve the keys */
+  /**
+   * Finds out from the members' responses whether other hosts could take over the keys of a lock owner.
+   *
+   * @returns as `takers` the members that have lately said that they could serve the keys
+   */
   #reliefOf({ tenure }: StoreSession, { host, name }: LockOwner): { relief: Relief; takers: Witness[] } {
     const [peers, replacements]: [Witness[], Witness[]] = [[], []];
     const lostAt = Math.max(tenure.workedAt, tenure.lostAt - FIRST_CALL_MS);
@@ -355,7 +423,8 @@ export class Witnesses {
     for (const [nodeId, witness] of this.#witnesses) {
       if (!witness.reach.has(name) || witness.aside?.includes(name)) continue;
       if (host?.outranks(nodeId) !== true) peers.push(witness);
-      // The checks of such a node may fail only because they call an actor here.
+      // Count an unproven member if it has joined after this node lost the store. Its checks may fail only because they
+      // call an actor on this node.
       else if (lacksStore && (this.#joinedAt.get(nodeId) ?? -Infinity) > lostAt) replacements.push(witness);
     }
     const canTake = ({ askedAt, reach }: Witness) => reach.get(name) === "works" && this.#isFresh(askedAt);

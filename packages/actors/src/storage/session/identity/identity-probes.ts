@@ -6,14 +6,17 @@ import { originalOf } from "../../io/identity/identity-record.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 
 const TOPIC = "$stores";
-/** How long a node waits for a response, in milliseconds. */
+/** How long a node waits for another host to say whose signature it reads in its store, in milliseconds. */
 const RESPONSE_MS = 5_000;
 
 type Message =
   | { readonly kind: "question"; readonly number: number; readonly tenant: string; readonly key: string }
   | { readonly kind: "response"; readonly number: number; readonly signer: string };
 
-/** Asks other hosts what they read in their stores, and responds to them. */
+/**
+ * Asks other hosts which node's signature they read in their stores, and responds to their questions. `StoreProofs`
+ * uses the responses to tell the same database from a copy of it.
+ */
 export class IdentityProbes {
   readonly #services: ActorServices;
   readonly #storeOf: (tenant: string) => StoreQueue | undefined;
@@ -35,7 +38,10 @@ export class IdentityProbes {
     });
   }
 
-  /** The node that has written a copy of the identity last, in the store of a host. Rejects without a response. */
+  /**
+   * Asks another host to read a copy of the identity record in its own store. Resolves with the id of the node that has
+   * written that copy last. Rejects if the host does not respond.
+   */
   signerOf(host: string, tenant: string, { key }: RecordId): Promise<string> {
     const number = ++this.#questions;
     return new Promise((resolve, reject) => {

@@ -1,12 +1,22 @@
 import { detached } from "@rollcall/core";
 
-/** If the first requests have taken this long, the tenure begins ahead of the first call, too. In milliseconds. */
+/**
+ * A store counts as slow if a new host has needed this long to identify it, in milliseconds. The host then also begins
+ * its tenure before it takes keys, so that the first call does not wait for the tenure.
+ */
 const SLOW_MS = 500;
-/** So many failed attempts end the preparation. The first request includes a login, and can time out on a slow store. */
+/**
+ * After so many failed attempts to identify its store, a new host stops preparing. One failure is not enough: the first
+ * request includes a login, and can time out on a slow store.
+ */
 const MAX_FAILURES = 3;
 
 export interface PreparationContext {
-  /** @internal Called when the node begins or ceases to leave the keys to the hosts that use the store. */
+  /**
+   * @internal
+   * Called when this node begins or ends its preparation. Meanwhile it leaves the keys to the hosts that already use
+   * the store.
+   */
   readonly onPreparing: (isPreparing: boolean) => void;
   /** @internal Begins the tenure, and opens connections. */
   readonly warmUp: () => Promise<unknown>;
@@ -29,14 +39,17 @@ export class Preparation {
     this.#begunAt = now;
   }
 
-  /** Another host has loaded an actor. */
+  /** Begins the preparation, because another host has loaded an actor, and so can serve the keys meanwhile. */
   needed(): void {
     if (this.#phase !== "unneeded") return;
     this.#phase = "identity";
     this.#context.onPreparing(true);
   }
 
-  /** The store is known to be that of the other hosts. */
+  /**
+   * Called when this node's store is known to be the database of the other hosts. Ends the preparation. If the store is
+   * slow, the node first begins its tenure and opens connections.
+   */
   identified(now: number, isAlone: boolean): void {
     const isSlow = now >= this.#begunAt + SLOW_MS;
     // A slow database also delays the join, so the other hosts may still be unknown.
@@ -52,7 +65,10 @@ export class Preparation {
     if (++this.#failures >= MAX_FAILURES) this.end();
   }
 
-  /** Also for a failure, after which the rules for an unavailable or a wrong store apply. */
+  /**
+   * Ends the preparation, so that it no longer keeps keys from this node. Also called after a failure: the rules for an
+   * unavailable or a wrong store apply from then on.
+   */
   readonly end = (): void => {
     const wasPreparing = this.#phase === "identity" || this.#phase === "tenure";
     this.#phase = "over";

@@ -18,30 +18,46 @@ import type { StoreProofs } from "./store-proofs.js";
 
 /** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
 const WAIT_MS = 2_000;
-/**
- * The time between two attempts: while they fail, and while the store is known not to be the cluster's. In
- * milliseconds.
- */
+/** The pause after a failed attempt to identify the store, or to prove that it is the cluster's. In milliseconds. */
 const RETRY_MS = 1_000;
+/** How often a node checks its store again while the store is known not to be the cluster's, in milliseconds. */
 const PROVE_EVERY_MS = 5_000;
 
 export interface StoreAgreementContext extends PreparationContext {
   readonly services: ActorServices;
   readonly requests: StoreQueue;
   readonly proofs: StoreProofs;
-  /** Tells the store objects of this node apart, because one can be a copy of another. */
+  /**
+   * The key of this node's tenure in the store. It goes into the tag of the database, and tells the store objects of
+   * this node apart, because one store can be a copy of another.
+   */
   readonly tenure: string;
   readonly owner: string;
-  /** Whether the access record that has admitted this node lies in this database. */
+  /**
+   * Whether this store is the backend's database, which holds the access record that has admitted this node to the
+   * cluster. The node then knows that it has the right address.
+   */
   readonly hasAccessRecord?: boolean;
-  /** Called when {@link StoreAgreement.isAside} has changed. */
+  /**
+   * Called when this node becomes cordoned because it has another database, and when that ends. See
+   * {@link StoreAgreement.isAside}.
+   */
   readonly onAside: () => void;
-  /** Has to call {@link StoreAgreement.want} for all types of the store. */
+  /** Called when an actor is about to load. Has to call {@link StoreAgreement.want} for all types of the store. */
   readonly onWanted: () => void;
 }
 
 /**
  * Makes sure that this node has the same database for a type, a singleton or a job as its other hosts.
+ *
+ * A lock only excludes nodes that use the same database. A host with a wrong address, or with a restored copy, would
+ * lock shards unhindered, and give its keys a second state. So each host gossips which database it has, and all hosts
+ * choose one database from these offers by the same rule (`store-offers.ts`). A copy has the identity of its original,
+ * so a host also proves that another host sees its writes (`StoreProofs`, which asks through `IdentityProbes`).
+ * `Preparation` leaves the keys on the other hosts meanwhile.
+ *
+ * What has to stay true: no actor loads before {@link isAgreed} is set, and a node that is known to have another
+ * database loads nothing. The first load waits for a missing offer or proof for at most `WAIT_MS`.
  *
  * The right database is the one that the cluster already uses. If all hosts have only just started, they choose the
  * database whose identity was written first. If the last host with the right database leaves, calls fail with
@@ -51,21 +67,31 @@ export interface StoreAgreementContext extends PreparationContext {
  * result. With another store, an idle node notices a change at its next call, or when a new host starts.
  */
 export class StoreAgreement {
-  /** Why this node loads nothing. */
+  /**
+   * Describes how this node's database differs from that of the other hosts. While it is set, the node loads nothing.
+   */
   problem: string | undefined;
-  /** Whether this node cannot use its store, and another host can have its keys. */
+  /**
+   * Whether this node is cordoned: it has the wrong database, and another host with the right one can take its keys.
+   */
   isAside = false;
-  /** Whether actors may load. */
+  /** Whether the hosts have settled on this node's database, so that actors may load from it. */
   isAgreed = false;
   readonly #context: StoreAgreementContext;
   readonly #timer: DeadlineTimer;
   readonly #preparation: Preparation;
   readonly #unwatch: () => void;
   #own: Tag | undefined;
-  /** The database of the cluster. Once an actor has loaded somewhere, it stays until its hosts find it replaced. */
+  /**
+   * The tag of the database that the cluster uses for the type. Once an actor has loaded on any host, the choice stays
+   * until the hosts of that database find it replaced.
+   */
   #expected: Tag | undefined;
   #isSettled = false;
-  /** Whether a host of the expected database has not seen what this node has written. */
+  /**
+   * Whether this node's database is only a copy of the cluster's: it has the same identity, but a host of the cluster's
+   * database has not seen what this node has written.
+   */
   #isCopy = false;
   #lastAttempt: "succeeded" | "running" | "failed" = "succeeded";
   #nextAttemptAt = -Infinity;
@@ -89,7 +115,11 @@ export class StoreAgreement {
     return this.problem !== undefined && this.#expected !== undefined && storeIdOf(this.#expected) === storeId;
   }
 
-  /** Resolves when actors may load. @throws Error that names the stores */
+  /**
+   * Waits until the hosts have settled on this node's database, so that actors may load.
+   *
+   * @throws Error that names the stores, if this node has another database
+   */
   async agree(): Promise<void> {
     const { requests, services } = this.#context;
     const { clock } = services.node;
@@ -101,7 +131,10 @@ export class StoreAgreement {
     await promise;
   }
 
-  /** An actor of this node is about to load from the store. All its types then settle, with one message. */
+  /**
+   * Asks for the choice of the database to become final, because an actor of this node is about to load. All types of
+   * the store are asked together, so that they settle with one message.
+   */
   want(): void {
     if (this.#wantedAt < Infinity) return;
     this.#wantedAt = this.#context.services.node.clock.now();
@@ -116,7 +149,7 @@ export class StoreAgreement {
     this.#endWaiting("this node no longer hosts it");
   }
 
-  /** @internal */
+  /** @internal Schedules a new comparison of this node's database with the offers of the other hosts. */
   reviewSoon(): void {
     this.#timer.ringBy(this.#context.services.node.clock.now());
   }
@@ -162,14 +195,15 @@ export class StoreAgreement {
     const isDisputed = [...others.values()].some(({ kind }) => kind === "refused" || kind === "differs");
     if (isDisputed && this.#own === tag) this.#verify(now);
     this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user));
-    // Stand aside only if another host can take the keys. Without another host, callers would wait in vain, and not
-    // learn why.
+    // Cordon this node only if another host can take the keys. Without another host, callers would wait in vain, and
+    // not learn why.
     this.#standAside(this.problem !== undefined && user !== undefined);
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
     // Advertise no offer while this node's tag may still change, because each offer costs a message to every member.
-    // The tag may change while a joining node knows no other host, and while the node proves that it has their database.
+    // The tag may change while a joining node knows no other host, and while the node proves that it has their
+    // database.
     const isUnaware = user === undefined && services.node.member(self.id)?.status === "joining";
     const mayChangeTag = !this.isAgreed && (isUnaware || (this.#own !== tag && this.#lastAttempt === "running"));
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
@@ -183,8 +217,8 @@ export class StoreAgreement {
     const offered: Offer = { kind: "offered", tag: ownTag };
     const tag = this.#expected as Tag;
     const own: Offer = this.#isSettled ? { kind: this.problem === undefined ? "used" : "refused", tag } : offered;
-    // A node that the access record has admitted has the right address, so it need not remember a database without
-    // users.
+    // If the backend's access record in this database has admitted this node, the node has the right address. So only
+    // the databases that some host can use count, and one that has no users left need not be remembered.
     const offers =
       this.#context.hasAccessRecord && !this.#isCopy
         ? [own.kind === "refused" ? offered : own, ...others].filter(usableTagOf)

@@ -7,8 +7,11 @@ import { hashText } from "@rollcall/membership/internal";
 export type Tag = string;
 
 /**
- * What a host says of its store in a gossiped tag.
+ * What a host gossips about its store for one type, so that all hosts can choose the same database.
  *
+ * - `asking`: it cannot name its database yet.
+ * - `offered`: it has the database `tag`, and has not settled on it yet.
+ * - `used`: it has the database `tag`, and the hosts have settled on it.
  * - `differs`: it has another database than the hosts that have made an offer.
  * - `refused`: it cannot use the database of the cluster. That keeps the tag alive after its last user has left. With
  *   `replacedBy`, the host has had that database, and now finds a store of this identity in its place.
@@ -28,7 +31,9 @@ export const tagOf = (storeId: string, nodeId: string): Tag => `${storeId}.${dig
 
 export const storeIdOf = (tag: Tag): string => tag.slice(0, tag.indexOf("."));
 
-/** The database that a host can use. */
+/**
+ * The tag of the database that the host of an offer can use. Undefined if the host is still asking, or has a wrong one.
+ */
 export const usableTagOf = (offer: Offer): Tag | undefined =>
   offer.kind === "offered" || offer.kind === "used" ? offer.tag : undefined;
 
@@ -42,8 +47,9 @@ export function parseOffer(text: string): Offer {
 }
 
 /**
- * Lets the offers for a database count for the one that has replaced it. That takes the word of a host that has had the
- * database, while no host still has it. So neither a new host nor an old one can move the cluster to a wrong address.
+ * Rewrites the offers for a database that was replaced, so that they count for its replacement. A database counts as
+ * replaced only if a host that has had it says so, and no host still has it. So neither a new host nor an old one can
+ * move the cluster to a wrong address.
  */
 export function afterReplacements(offers: readonly Offer[]): Offer[] {
   const successors = new Map<string, string>();
@@ -58,8 +64,8 @@ export function afterReplacements(offers: readonly Offer[]): Offer[] {
 }
 
 /**
- * The database of a type: the one that most hosts have settled on. Before that, the oldest store, so that one which a
- * wrong address has just created does not win.
+ * Chooses the database of a type from the offers of its hosts: the one that most hosts have settled on. If no host has
+ * settled yet, the oldest store wins, so that a store which a wrong address has just created does not.
  */
 export function choose(offers: Iterable<Offer>): { readonly tag: Tag; readonly isSettled: boolean } | undefined {
   const tallies = new Map<Tag, { tag: Tag; settled: number; offered: number }>();

@@ -3,16 +3,32 @@ import type { StoreQueue } from "../../io/store-queue.js";
 import type { IdentityProbes } from "./identity-probes.js";
 import type { Tag } from "./store-offers.js";
 
-/** How the store of another host relates to that of this node. */
+/**
+ * Whether another host has the same database as this node, or only a copy of it. `unknown` if the proof was disturbed.
+ */
 type Verdict = "same" | "copy" | "unknown";
 
-/** Proves that another host has the same database. All types of a store share the requests that are in flight. */
+/**
+ * Tells whether another host uses the same database as this node, or only a copy of it.
+ *
+ * A restored backup has the same identity as its original, so comparing identities is not enough. This node writes its
+ * own id (its signature) into the database, and asks the other host to read it:
+ *
+ * - The host reads this node's id: the database is the same.
+ * - The host reads something else, and the id is still here: the host has a copy.
+ * - Another node has overwritten the id in the meantime: the result is unknown.
+ *
+ * All entity types of a store share a proof that is in progress.
+ */
 export class StoreProofs {
   readonly #selfId: string;
   readonly #requests: StoreQueue;
   readonly #probes: IdentityProbes;
   readonly #proving = new Map<Tag, Promise<Verdict>>();
-  /** The copy that this node has signed last, until a proof uses it. The first calls of a node wait for that proof. */
+  /**
+   * The copy of the identity record that this node has signed last, until a proof uses it. Using it saves the proof a
+   * write, and the first calls of a node wait for that proof.
+   */
   #signed: RecordId | undefined;
 
   constructor(selfId: string, requests: StoreQueue, probes: IdentityProbes) {
@@ -28,7 +44,10 @@ export class StoreProofs {
     return this.#signed;
   }
 
-  /** Asks a host with this tag whether it reads the signature of this node. Rejects without a response. */
+  /**
+   * Finds out whether a host that offers the database `tag` has the same database as this node, by asking whether it
+   * reads this node's signature. Rejects if the host does not respond.
+   */
   prove(tag: Tag, host: string, owner: string): Promise<Verdict> {
     const proving = this.#proving.get(tag) ?? this.#ask(host, owner).finally(() => this.#proving.delete(tag));
     this.#proving.set(tag, proving);
