@@ -1,3 +1,4 @@
-/** Limits of one request. A single state can be larger, and a load has one more entry for the identity of the store. */
+/** The most records in one request to the store. A load has one more entry, for the identity of the store. */
 export const BATCH_ENTRIES = 999;
+/** The size in bytes at which a request to the store is full. A single state can be larger. */
 export const BATCH_BYTES = 8 * 1024 * 1024;

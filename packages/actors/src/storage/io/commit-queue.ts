@@ -7,7 +7,10 @@ import { type Outage, type Patience, patienceOf } from "./outage.js";
 import { RequestWindow } from "./request-window.js";
 import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
-/** After timeouts, the cost of a commit shrinks down to this. */
+/**
+ * The least limit on the cost of one commit (see `costOf`). Timeouts shrink the limit down to this, and each successful
+ * commit raises it by this much again.
+ */
 const LEAST_COST = BATCH_BYTES / 16;
 
 export interface CommitQueueContext {
@@ -16,8 +19,8 @@ export interface CommitQueueContext {
   readonly outage: Outage;
   readonly callTimeoutMs: number;
   /**
-   * From so many writes on, two commits share them. The process then prepares one while the database works on the
-   * other. If it is infinite, commits never overlap.
+   * From so many writes on, the queue splits them between two overlapping commits. The process then prepares one commit
+   * while the database works on the other. If the number is infinite, commits never overlap.
    */
   readonly splitWrites: number;
   readonly commit: (writes: readonly RecordWrite[], bytes: number) => Promise<readonly WriteResult[]>;
@@ -25,17 +28,22 @@ export interface CommitQueueContext {
 }
 
 /**
- * One or two commits are in flight, or a few on a distant store; the next ones take what has gathered meanwhile. So a
- * lone write waits for nothing, and many writes share a commit. During an outage, no write is sent.
+ * Gathers the writes of many actors into commits, and repeats the writes that have failed for a passing reason.
+ *
+ * One or two commits are in flight, or a few on a distant store. The next commit takes the writes that have gathered
+ * meanwhile. So a lone write waits for nothing, and many writes share a commit. During an outage, writes wait.
  */
 export class CommitQueue {
   readonly #context: CommitQueueContext;
   #writers = new Set<Writer>();
-  /** The writers that wait for the end of an outage. */
+  /** The writers that were taken out of the queue to wait for the end of an outage. */
   readonly #held = new Set<Writer>();
-  /** When the queue last became non-empty, or sent a commit. The wait for an outage counts from then. */
+  /**
+   * When the queue last became non-empty, or sent a commit. The time that a queued write may wait in an outage counts
+   * from then.
+   */
   #queuedAt = 0;
-  /** Set while a commit is scheduled. */
+  /** The timer that begins the next commits. Set while they are scheduled. */
   #committing: Timer | undefined;
   readonly #inFlight = new RequestWindow();
   readonly #opening: DeadlineTimer;
@@ -47,7 +55,10 @@ export class CommitQueue {
     this.#opening = new DeadlineTimer(context.clock, () => this.#commitSoon());
   }
 
-  /** The writer is asked for its write when the next commit begins. */
+  /**
+   * Queues a writer. The writer is asked for its write only when the next commit begins, so that the write includes all
+   * changes until then.
+   */
   write(writer: Writer): void {
     if (this.#writers.size === 0) this.#queuedAt = this.#context.clock.now();
     this.#writers.add(writer);
@@ -61,7 +72,10 @@ export class CommitQueue {
     this.#writers.clear();
   }
 
-  /** Commits writes that have been taken. */
+  /**
+   * Sends writes that have been taken from their writers as one commit, and tells each writer the outcome. Fenced and
+   * failed writes may be tried again first.
+   */
   async send(taken: readonly TakenWrite[]): Promise<void> {
     const { clock, commit, onFenced } = this.#context;
     const writes = taken.map(({ write }) => write);
@@ -106,12 +120,16 @@ export class CommitQueue {
     while (left.length > 0) await this.send(left.splice(0, fitting(left, this.#maxCost)));
   }
 
-  /** Repeats the writes of locked records beside the queue, as long as another attempt can end in time. */
+  /**
+   * Repeats writes whose records another transaction keeps locked, as long as another attempt can end before their
+   * calls time out. The attempts run beside the queue, so that other writes do not wait for them.
+   */
   async #awaitUnlock(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
     const attemptMs = this.#context.clock.now() - begunAt;
     const waits = taken.map(async (each) => {
       const { failures = 1, since = begunAt } = each.locked ?? {};
-      // Tasks wait no longer than calls here, because each attempt keeps a connection from all other keys.
+      // Give the write of a task no more time than that of a call here, because each attempt keeps a connection from
+      // all other keys.
       const patience = {
         ...this.#patienceOf(each.writer, since - attemptMs),
         forMs: this.#callPatienceMs(each.writer),
@@ -124,7 +142,10 @@ export class CommitQueue {
     if (left.length > 0) await this.send(left);
   }
 
-  /** Repeats writes that the store has refused, when it takes writes again. */
+  /**
+   * Repeats writes that a read-only store has refused, when the store takes writes again. Fails those that cannot wait
+   * for so long.
+   */
   async #repeatRefused(taken: readonly TakenWrite[], error: unknown, begunAt: number): Promise<void> {
     const left: TakenWrite[] = [];
     const waits = taken.map(async (each) => {
@@ -136,7 +157,12 @@ export class CommitQueue {
     if (left.length > 0) await this.send(left);
   }
 
-  /** For a writer whose record is certainly unchanged. @returns false if its write has failed */
+  /**
+   * Waits until a read-only store takes writes again, and fails the write as not stored if that takes too long. Only
+   * for a writer whose record is certainly unchanged.
+   *
+   * @returns false if the write has failed
+   */
   async #awaitWritable(writer: Writer, error: unknown, since: number, failures: number): Promise<boolean> {
     writer.refused?.();
     if (await this.#wait(writer, since, failures)) return true;
@@ -191,7 +217,8 @@ export class CommitQueue {
     if (writer.fenced !== undefined) return;
     this.#writers.delete(writer);
     const isRefused = isReadOnly(error);
-    // The write in flight has a wait of its own, and its writer returns to the queue afterwards.
+    // Do not hold a writer twice. If a read-only store has refused the writer's write in flight, that write has a wait
+    // of its own, and the writer returns to the queue afterwards.
     if (this.#held.has(writer) || (isRefused && writer.isWriting)) return;
     this.#held.add(writer);
     const works = await (isRefused
@@ -263,7 +290,10 @@ function refuse({ unknown, writer }: TakenWrite, error: unknown): void {
 
 const notStored = (error: unknown) => `they are not stored: ${describeThrown(error)}`;
 
-/** Whether no earlier attempt can have changed the record of an instance. `repeat` gives a removal up at once. */
+/**
+ * Whether a refused write belongs to an instance whose record no earlier attempt can have changed, so that the write is
+ * certainly not stored. A removal never counts, because `repeat` gives it up at once.
+ */
 function isUntouched(taken: TakenWrite): boolean {
   return taken.writer.unchanged !== undefined && !taken.unknown && !taken.isReclaimed && !isRemoval(taken);
 }
@@ -277,7 +307,7 @@ function afterFailure(taken: TakenWrite, error: unknown, begunAt: number) {
   return { ...taken, unknown: { error, since, failures: failures + 1 } };
 }
 
-/** How many of the first writes fit into one commit: at least one. */
+/** How many writes from the start of the list fit into one commit of `maxCost`. At least one does. */
 function fitting(taken: readonly TakenWrite[], maxCost: number): number {
   let sum = 0;
   const over = taken.findIndex(({ cost }) => {

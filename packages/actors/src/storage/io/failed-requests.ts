@@ -4,18 +4,28 @@ import type { RecordId } from "@rollcall/core/store";
 import { WrongStoreError } from "./identity/identified-store.js";
 import { nameOf } from "./identity/record-names.js";
 
-/** What becomes of the entries of a request that has failed. */
+/**
+ * What becomes of the loads or writes of a failed request to the store: which of them fail, and which are sent again.
+ */
 export interface Verdict<Entry> {
   readonly failed: readonly Entry[];
-  /** The requests to make instead. */
+  /** The entries to send again, with one list for each new request. */
   readonly again: readonly (readonly Entry[])[];
-  /** Whether the store has changed nothing, and the records of the request are the reason. */
+  /**
+   * Whether the records of the request have caused the failure, because they are locked or were rejected. The store has
+   * changed nothing then.
+   */
   readonly areToBlame: boolean;
-  /** Whether the request has timed out while other requests succeeded. */
+  /**
+   * Whether the request has timed out while other requests succeeded, so that it was slow and the store is not down.
+   */
   readonly isSlow: boolean;
 }
 
-/** Like {@link judge}, for a request that began at a time. */
+/**
+ * Decides which entries of a failed request fail and which are sent again, like {@link judge}. It finds out by itself
+ * whether the store works, for which it needs the time at which the request began.
+ */
 export type Judge = <Entry>(
   error: unknown,
   entries: readonly Entry[],
@@ -53,7 +63,7 @@ export function isTimeout(error: unknown): boolean {
   return isDiscoveryError(error) && error.code === "TIMED_OUT";
 }
 
-/** Whether a failed request is worth repeating while its call waits. */
+/** Whether an error of the store may pass soon, so that the request is worth repeating while its call waits. */
 export function isTransient(error: unknown): boolean {
   // Treat a locked identity or tenure record as an outage: all loads need these records, whatever their key.
   if (blameOf(error).locked.some((id) => /\/(~identity$|\$\/tenures$)/.test(Object(id).collection))) return true;

@@ -5,7 +5,10 @@ import type { IdentifiedStore } from "./identity/identified-store.js";
 import { settle } from "./settlement.js";
 import { type TakenWrite, unknownOutcome } from "./writer.js";
 
-/** Writes that are fenced within this time after the store went back are put down to that, in milliseconds. */
+/**
+ * For so long after a rollback of the store, a fenced write is blamed on the rollback, and not on another instance. In
+ * milliseconds.
+ */
 const ROLLBACK_MS = 5_000;
 
 export const isEmpty = (record: Omit<StoredRecord, "version"> | null): boolean =>
@@ -16,14 +19,14 @@ export interface FencedWritesContext {
   readonly store: IdentifiedStore;
   readonly request: StoreRequest;
   readonly claim: (id: RecordId) => Promise<StoredRecord>;
-  /** Undefined if the store cannot read without a fencing load. */
+  /** Reads a record without fencing its writer. Returns undefined if the store cannot do that. */
   readonly read: (id: RecordId) => Promise<StoredRecord | null> | undefined;
   readonly onConflict: (write: RecordWrite) => void;
 }
 
 /**
- * Finds out why writes were fenced, as far as the store can tell. Sends those again that can go on, and fails the
- * others.
+ * Handles writes that were fenced: the store has not applied them, because their records had another version. Finds out
+ * why, as far as the store can tell. Sends the writes again that can go on, and fails the others.
  */
 export async function resolveFenced(
   context: FencedWritesContext,
@@ -52,10 +55,14 @@ export async function resolveFenced(
   if (again.length > 0) await queue.send(again);
 }
 
-/** Undefined unless the store is another one, or has gone back in time. */
+/**
+ * Checks whether the store itself is why a write was fenced: it is another database, or has gone back in time. Returns
+ * that reason for the error message, and otherwise undefined.
+ */
 async function faultOfStore({ clock, request, store }: FencedWritesContext, { confirms, write }: TakenWrite) {
   const original = confirms ?? write;
-  // Compare the guard if there is one: the store has confirmed no version of a record that was missing.
+  // To look for a rollback, compare the version of the write's guard if it has one. Such a write creates its record,
+  // and the store has confirmed no version of a record that was missing.
   const { collection, key, version } = original.guard ?? original;
   let { refusal } = store;
   await store.compare(request, { collection, key, version }).catch((error: unknown) => {

@@ -2,26 +2,38 @@ import { DeadlineTimer, sleep } from "@rollcall/core";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { rareWarnings, type WarnRarely } from "./rare-warnings.js";
 
-/** From the first share of the limit on, idle entities are passivated down to the second. So loads rarely wait. */
+/**
+ * When to passivate idle entities, as shares of the memory limit: eviction begins above `from`, and frees memory down
+ * to `to`. Both are below the limit, so that loads rarely wait.
+ */
 const EVICT = { from: 7 / 8, to: 3 / 4 };
-/** Over the limit, calls wait for commits after states have grown by this share of it, and for how long at most. */
+/**
+ * Slows down entities whose states keep growing above the memory limit. When the states have grown by this `share` of
+ * the limit, new calls wait for the pending commits, for at most `holdMs` milliseconds.
+ */
 const GROWTH = { share: 1 / 4, holdMs: 2_000 };
-/** The number of entities that one turn of the event loop passivates. */
+/** The most entities that one turn of the event loop passivates to free memory. */
 const EVICT_AT_ONCE = 2_000;
-/** So many entities can always start for the calls of others, whatever their size. */
+/**
+ * So many entities can always load from the memory reserve, whatever their size, because running entities may be
+ * waiting for them.
+ */
 const MIN_BORROWERS = 8;
-/** The range of the backoff while there is no room, in milliseconds. */
+/** The least and the most pause between two checks for free memory, while there is none. In milliseconds. */
 const POLL_MS = { least: 2, most: 100 };
-/** How long the node counts as crowded after a load had to wait, in milliseconds. */
+/** How long the node counts as short of memory (crowded) after a load had to wait for room, in milliseconds. */
 const CROWDED_MS = 1_000;
 
-/** The stored instance of an entity. */
+/**
+ * What the memory limit needs to know of the running instance of a stored entity: its size, and whether it is in use.
+ */
 export interface SizedInstance {
   readonly contents: { readonly bytes: number; readonly sectionBytes?: number };
-  /** The memory that its contents take, and that the instance takes beside them. */
+  /** The estimated memory that the instance's contents take, in bytes. Default: `contents.bytes`. */
   readonly heapBytes?: number;
+  /** The memory that the instance takes beside its contents, in bytes. */
   readonly overheadBytes?: number;
-  /** Number of outputs that wait for the store. */
+  /** The number of the instance's outputs, such as responses, that wait for the store. */
   readonly waiting: number;
   readonly cell: { readonly handled: number; readonly isStopping: boolean; release(): void };
 }
@@ -31,16 +43,22 @@ export interface Evictable {
   passivate(): void;
 }
 
-/** An actor that waits for its record. */
+/**
+ * An actor that is starting, and waits for its record to load. Its calls decide how urgent the load is, and how long it
+ * may wait.
+ */
 export interface Starter {
-  /** Number of its calls. */
+  /** The number of calls that wait for the actor to start. */
   readonly waiting: number;
   readonly hasEnded: boolean;
-  /** The longest timeout of its calls. */
+  /** The longest timeout of the calls that wait for the actor, in milliseconds. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** When a load was needed last. */
+/**
+ * Notes when a call last arrived for an actor that waits for its load, as a sequence number. If the memory is full, the
+ * load with the newest call may use the reserve.
+ */
 export interface Demand {
   readonly starter: Starter | undefined;
   calls: number;
@@ -55,13 +73,14 @@ export interface WaitingLoad {
 interface Entry {
   readonly entity: Evictable;
   readonly sequence: number;
-  /** Whether it was loaded from the reserve. */
+  /** Whether the entity was loaded while the memory was full, and so counts against the reserve. */
   readonly isBorrower: boolean;
-  /** The size of the instance, including `overhead`. */
+  /** The estimated memory of the instance in bytes, including `overhead`. */
   bytes: number;
   overhead: number;
-  /** Its number of calls at the last sweep that saw it change, and that sweep. */
+  /** The number of calls that the entity had handled at the last sweep. A change shows that the entity is in use. */
   handled: number;
+  /** The number of the last sweep that found the entity used. Entities that were long unused are passivated sooner. */
   usedAt: number;
 }
 
@@ -84,17 +103,23 @@ export class LiveBytes {
   bytes = 0;
   readonly limit: number;
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
-  /** Oldest first. */
+  /** The running stored entities with their sizes, in the order in which they were loaded. */
   readonly #entries = new Map<SizedInstance, Entry>();
   readonly #borrowed = { count: 0, bytes: 0 };
   readonly #sweeping: DeadlineTimer;
-  /** The instances whose calls wait, and until when. Undefined while calls may begin. */
+  /**
+   * Set while new calls have to wait because states have grown too far over the limit: the instances whose calls wait,
+   * and until when at most.
+   */
   #hold: { readonly instances: Set<SizedInstance>; readonly until: number } | undefined;
   #overhead = 0;
   /** The entities that the last sweep has chosen and not yet passivated. */
   #evicting: [SizedInstance, Entry][] = [];
   #growth = 0;
-  /** Orders demands and loads. */
+  /**
+   * A counter that puts loaded entities and the calls for waiting loads in one order. It tells whether a running entity
+   * can have caused a load.
+   */
   #sequence = 0;
   #sweeps = 0;
   #sweepMs = POLL_MS.least;
@@ -112,7 +137,7 @@ export class LiveBytes {
     );
   }
 
-  /** Whether loads have had to wait lately. */
+  /** Whether the node is short of memory: loads have had to wait for room within the last `CROWDED_MS`. */
   get isCrowded(): boolean {
     return this.#node.clock.now() < this.#crowdedUntil;
   }
@@ -151,7 +176,10 @@ export class LiveBytes {
     if (entry.isBorrower) this.#borrowed.count--;
   }
 
-  /** Whether an instance may begin no call now. Its cell is released when it may. */
+  /**
+   * Whether an instance has to wait with its next call, because states have grown too far over the memory limit. If so,
+   * the instance is noted, and its cell is released when calls may begin again.
+   */
   holds(instance: SizedInstance): boolean {
     if (this.#hold === undefined || !this.#entries.has(instance)) return false;
     this.#hold.instances.add(instance);
@@ -162,17 +190,22 @@ export class LiveBytes {
     return { starter, calls: starter?.waiting ?? 0, sequence: ++this.#sequence };
   }
 
-  /** Whether the next request has to be admitted. If not, its records are not from the reserve. */
+  /**
+   * Whether the states fill the memory limit, so that the next load has to wait in {@link admit}. If they do not, the
+   * records that are loaded next do not count against the reserve.
+   */
   isFull(): boolean {
     this.#isBorrowing &&= this.#contentBytes >= this.limit;
     return this.#contentBytes >= this.limit;
   }
 
   /**
-   * Waits for room. Removes and rejects the loads of actors that end meanwhile.
+   * Makes loads wait until there is memory for them, or one of them may use the reserve. Removes and rejects the loads
+   * of actors that end meanwhile.
    *
-   * @param waiting the sets of loads that are not empty
-   * @returns a load for the reserve, which is removed from its set. Undefined if there is room for any.
+   * @param waiting returns the sets of waiting loads that are not empty
+   * @returns the one load that may use the reserve, which is removed from its set. Undefined if there is room for any
+   *   load
    */
   async admit<Load extends WaitingLoad>(waiting: () => readonly Set<Load>[]): Promise<Load | undefined> {
     const { clock } = this.#node;
@@ -198,8 +231,9 @@ export class LiveBytes {
   }
 
   /**
-   * The newest load that a running entity may have caused, which is the deepest in its chain of calls. Only a call that
-   * has arrived after an entity was loaded can come from that entity. Also rejects the loads of actors that have ended.
+   * Chooses the load that may use the memory reserve: the newest one that a running entity may have caused, which is
+   * the deepest in its chain of calls. Only a call that has arrived after an entity was loaded can come from that
+   * entity. Also rejects the loads of actors that have ended.
    */
   #newestCaused<Load extends WaitingLoad>(sets: readonly Set<Load>[]): Load | undefined {
     const [oldest] = this.#entries.values();
@@ -224,8 +258,8 @@ export class LiveBytes {
   }
 
   /**
-   * Whether a load may use the reserve. The second half of the reserve is lent slowly, so that calls from outside do
-   * not take it before those of entities.
+   * Whether a load may use the reserve while the memory is full. The second half of the reserve is lent slowly, so that
+   * calls from outside do not take it before the calls of running entities.
    */
   #mayBorrow(waitedMs: number): boolean {
     const { bytes, count } = this.#borrowed;
@@ -237,7 +271,11 @@ export class LiveBytes {
     return this.bytes - this.#overhead;
   }
 
-  /** @returns by how much the contents have grown */
+  /**
+   * Updates the size of an instance, and with it the total.
+   *
+   * @returns by how many bytes the contents have grown
+   */
   #measure(entry: Entry, { contents, heapBytes = contents.bytes, overheadBytes = 0 }: SizedInstance): number {
     const before = this.#contentBytes;
     this.#resize(entry, heapBytes + overheadBytes, overheadBytes);
@@ -268,7 +306,8 @@ export class LiveBytes {
       isCommitting ||= waiting > 0;
       if (cell.handled !== entry.handled) entry.usedAt = sweep;
       entry.handled = cell.handled;
-      // Keep small states that are in use: they would only be loaded again.
+      // Passivate only entities that were unused since the last sweep, or are large. A small state that is in use would
+      // only be loaded again.
       const isStaleOrLarge = entry.usedAt < sweep || entry.bytes - entry.overhead > this.limit / 1_000;
       if (cell.isStopping) excess -= entry.bytes;
       else if (isStaleOrLarge && entry.entity.isIdle) idle.push([instance, entry]);

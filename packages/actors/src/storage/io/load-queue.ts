@@ -8,17 +8,23 @@ import { RequestWindow } from "./request-window.js";
 
 /** Number of loads in the first request of a collection, whose sizes are still unknown. Later requests adapt. */
 const FIRST_LOADS = 32;
-/** After timeouts, a request shrinks down to this size. */
+/**
+ * The least limit on the bytes that one request loads. Timeouts shrink the limit down to this, and each successful
+ * request raises it by this much again.
+ */
 const LEAST_BYTES = BATCH_BYTES / 16;
-/** A request beside others has this share of the usual size, so that overlapping takes little further memory. */
+/**
+ * A request that begins while others are in flight may load only this share of the usual bytes, so that overlapping
+ * takes little further memory.
+ */
 const OVERLAP_SHARE = 1 / 8;
 
 export interface LoadQueueContext<Found> {
   readonly clock: Clock;
   readonly judge: Judge;
-  /** Set if the records become running actors. */
+  /** The memory limit for which loads have to wait. Set only if the loaded records become running actors. */
   readonly live?: LiveBytes | undefined;
-  /** Loads records. The result may have only the first of them. */
+  /** Makes one request that loads records. The result may end early, once its records have reached `maxBytes`. */
   readonly load: (
     ids: readonly RecordId[],
     maxBytes: number,
@@ -33,10 +39,12 @@ interface Load<Found> extends PromiseWithResolvers<Found> {
   hasTimedOut?: boolean;
 }
 
-/** The loads of one collection. */
+/**
+ * The waiting loads of one collection. Each collection has a lane of its own, so that the collections can take turns.
+ */
 interface Lane<Found> {
   waiting: Set<Load<Found>>;
-  /** The number of loads that fill a request. */
+  /** How many loads of this collection fill a request. It adapts to the sizes of the collection's records. */
   atOnce: number;
 }
 
@@ -48,10 +56,13 @@ export class LoadQueue<Found extends StoredRecord | null> {
   readonly #context: LoadQueueContext<Found>;
   readonly #lanes = new Map<string, Lane<Found>>();
   readonly #inFlight = new RequestWindow();
-  /** The names of the records in flight. */
+  /** The names of the records that are being loaded. A second load of such a record waits until the first has ended. */
   readonly #names = new Set<string>();
   readonly #opening: DeadlineTimer;
-  /** Set from when a request is scheduled until it is sent. */
+  /**
+   * The timer that sends the next request. Set from when the request is scheduled until it is sent, including a wait
+   * for memory.
+   */
   #loading: Timer | undefined;
   #maxBytes = BATCH_BYTES;
   #stopped: Error | undefined;
@@ -101,7 +112,8 @@ export class LoadQueue<Found extends StoredRecord | null> {
       share += lane.waiting.size / lane.atOnce;
     }
     if (waiting === 0 || this.#inFlight.requests === 0) return waiting > 0;
-    // A backlog is limited by the throughput or by the memory, and not by the latency.
+    // Do not overlap requests if a whole request is waiting, requests have timed out, or memory is short. The
+    // throughput or the memory is the limit then, and overlapping only helps against latency.
     if (share >= 1 || this.#maxBytes < BATCH_BYTES || live?.isCrowded || live?.isFull()) return false;
     const now = clock.now();
     const opensAt = this.#inFlight.opensAt(waiting, now);

@@ -1,10 +1,19 @@
 import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
 
-/** The least time after which a request is late, and the least time that a probe gets. In milliseconds. */
+/**
+ * The least time without a response after which a request counts as late, and the store is probed. A probe gets at
+ * least as long. In milliseconds.
+ */
 const LATE_MS = 750;
-/** How long late requests may still respond after a probe has, as at the end of a stall. In milliseconds. */
+/**
+ * The least time that late requests still get after a probe has succeeded, before they count as lost. At the end of a
+ * stall, all responses arrive together. In milliseconds.
+ */
 const GRACE_MS = 100;
-/** How long a slow response makes the next requests more patient, in milliseconds. */
+/**
+ * How long a slow response of the store is remembered, in milliseconds. Meanwhile requests get twice its duration
+ * before they count as late.
+ */
 const SLOW_FOR_MS = 5_000;
 
 export interface OpenRequest {
@@ -34,11 +43,17 @@ export class LostRequests {
   readonly #next: DeadlineTimer;
   readonly #grace: DeadlineTimer;
   #probing: AbortController | undefined;
-  /** When the last probe was sent that has succeeded. */
+  /** When the last successful probe was sent. A request that was already late then has been overtaken by the probe. */
   #probedAt = -Infinity;
-  /** Requests from before this time may have met an outage. */
+  /**
+   * When the store was last found to leave a probe or a small request without a response. Only requests from before
+   * this time may have met an outage, and so can count as lost.
+   */
   #silentAt = -Infinity;
-  /** Until its first response, the store counts as slow: the first requests open their connections. */
+  /**
+   * The duration and the time of the slowest recent response, which decides when a request is late. Until its first
+   * response, the store counts as slow, because the first requests open their connections.
+   */
   #slowest = { ms: LATE_MS, at: Infinity };
 
   constructor(clock: Clock, probe: (signal: AbortSignal) => Promise<unknown>) {
@@ -48,7 +63,10 @@ export class LostRequests {
     this.#grace = new DeadlineTimer(clock, () => this.#reportLost());
   }
 
-  /** Tracks a request. {@link ended} has to follow. `onLost` is called at most once. */
+  /**
+   * Begins to watch a request that was just sent. The caller has to call {@link ended} when the request ends. `onLost`
+   * is called at most once, if the request turns out to be lost.
+   */
   sent(isSmall: () => boolean, onLost: () => void): OpenRequest {
     const sentAt = this.#clock.now();
     const request = { sentAt, lateAt: sentAt + this.#patienceMs(sentAt), isSmall, onLost };
@@ -75,7 +93,10 @@ export class LostRequests {
     this.#open = this.#open.filter((other) => other !== request);
   }
 
-  /** Also for probes: on a slow store, each one would be aborted, which costs its connection. */
+  /**
+   * How long a request may take before it counts as late: longer after a slow response. This also holds for probes. On
+   * a slow store, each probe would otherwise be aborted, which costs its connection.
+   */
   #patienceMs(now: number): number {
     return Math.max(LATE_MS, 2 * this.#slowestMs(now));
   }
@@ -99,7 +120,7 @@ export class LostRequests {
     try {
       await this.#probe(probing.signal);
     } catch {
-      // The late requests report their own errors.
+      // Ignore a failed probe. The late requests report their own errors.
       return;
     }
     if (this.#probing !== probing) return;

@@ -1,13 +1,17 @@
 import { type Clock, DeadlineTimer, detached, sleep } from "@rollcall/core";
 import { backoffMs, isReadOnly } from "@rollcall/core/internal";
 
-/** The pauses between two probes, and between two attempts of one request. They are short, because calls wait. */
+/**
+ * The backoff between two probes of an unavailable store, and between two attempts of one request, in milliseconds. The
+ * pauses are short, because calls wait.
+ */
 const pauseMs = (failures: number) => backoffMs(failures - 1, 20, LONGEST_PAUSE_MS);
 const LONGEST_PAUSE_MS = 250;
 /** Failures that are further apart belong to different outages, in milliseconds. */
 const APART_MS = 10_000;
 /**
- * Work waits for this share of its call's timeout, so that the caller learns why it has failed; and at most so long.
+ * How long loads and writes wait for an unavailable store: this `share` of their call's timeout, so that the caller
+ * still learns why the call has failed, and at most `mostMs` milliseconds.
  */
 const PATIENCE = { share: 0.9, mostMs: 60_000 };
 
@@ -16,7 +20,9 @@ export function patienceOf(callTimeoutMs: number): number {
   return Math.min(PATIENCE.share * callTimeoutMs, PATIENCE.mostMs);
 }
 
-/** Work that waits for the store. */
+/**
+ * How long a load or a write may wait for an unavailable store: for `forMs` from `since`, and only while `isWanted`.
+ */
 export interface Patience {
   readonly since: number;
   readonly forMs: number;
@@ -59,7 +65,7 @@ export class Outage {
     });
   }
 
-  /** The latest error. Undefined while the store works. */
+  /** The latest error of the store in the present outage. Undefined while the store works. */
   get error(): unknown {
     return this.#current?.error;
   }
@@ -79,7 +85,10 @@ export class Outage {
     this.#tellAll(true);
   }
 
-  /** Resolves when the store responds again, and sends no probe for that. */
+  /**
+   * Resolves when the outage is over, or at once if there is none. Unlike {@link wait}, this causes no probe of the
+   * store.
+   */
   async over(): Promise<void> {
     if (this.#current === undefined) return;
     this.#over ??= Promise.withResolvers();
@@ -87,7 +96,9 @@ export class Outage {
   }
 
   /**
-   * @param failures how often the work has failed
+   * Lets a load or a write wait until the store responds again, for as long as its patience lasts.
+   *
+   * @param failures how often the work has failed, for its backoff
    * @returns true when the work should be tried, and false when it should fail
    */
   async wait(patience: Patience, failures: number): Promise<boolean> {
@@ -97,7 +108,8 @@ export class Outage {
     if (failures > 1) await sleep(clock, Math.max(0, Math.min(pauseMs(failures), until - clock.now())), stopped);
     if (stopped.aborted || clock.now() >= until || !patience.isWanted()) return false;
     if (this.#current === undefined) return true;
-    // Go by a fresh refusal. Each write that waits for a probe would hold up the reads of its key.
+    // If the store has been read-only for longer than the work may wait, and has just refused a write, fail without a
+    // probe. Each write that waited for a probe would hold up the reads of its key.
     const { error, lastAt, since } = this.#current;
     if (isReadOnly(error) && clock.now() >= since + patience.forMs && clock.now() < lastAt + LONGEST_PAUSE_MS)
       return false;

@@ -4,18 +4,23 @@ import { isTimeout } from "./failed-requests.js";
 import { isInternal } from "./identity/record-names.js";
 import { LostRequests } from "./lost-requests.js";
 
-/** How long the response to a commit may take after its repetition was fenced, in milliseconds. */
+/**
+ * How long to wait for the response to the first attempt of a commit, after the second attempt was fenced. The first
+ * attempt may be what has fenced it. In milliseconds.
+ */
 const FIRST_RESPONSE_MS = 500;
 
-/** Combines the outcomes of a request and its repetition. */
+/** Makes one result from the two attempts of a request that was sent again because it seemed lost. */
 type Join<Result> = (first: Promise<Result>, second: Promise<Result>) => Promise<Result>;
 
 export interface RepeatingStoreContext {
   readonly clock: Clock;
-  /** The small record that probes read. */
+  /** The small record that a probe reads to find out whether the store responds. */
   readonly probed: RecordId;
   readonly stopped: AbortSignal;
-  /** A commit is sent twice, so one attempt may arrive after the response to the other. */
+  /**
+   * Called when a commit is sent a second time. One attempt may then reach the store after the response to the other.
+   */
   readonly onRepeated: (writes: readonly RecordWrite[]) => void;
 }
 
@@ -93,7 +98,10 @@ function joinReads<Result>(first: Promise<Result>, second: Promise<Result>): Pro
   return Promise.race([first, second.catch(() => first)]);
 }
 
-/** Prefers the result of the second fencing load, which makes the versions of the first one invalid. */
+/**
+ * Makes one result from the two attempts of a fencing load. Prefers the second attempt, because it makes the versions
+ * that the first one has returned invalid.
+ */
 function joinClaims<Result>(first: Promise<Result>, second: Promise<Result>): Promise<Result> {
   return Promise.race([first.then(() => second), second.catch(() => first)]);
 }

@@ -1,10 +1,15 @@
 /** The most requests in flight: before the store has shown that it works on several at once, and afterwards. */
 const LIMIT = { first: 2, most: 4 };
-/** An entry may cost the database this much. Only a longer latency is put down to distance. In milliseconds. */
+/**
+ * The time that the database may need for one record of a request, in milliseconds. Only a latency beyond that work is
+ * put down to the distance of the store, and lets requests overlap.
+ */
 const ENTRY_MS = 1;
-/** A request that takes so many times the latency shows that the store is congested. */
+/** A request that takes so many times the usual latency is late, and shows that the store is congested. */
 const LATE = 1.5;
-/** After a late request, the limit does not grow for so many times its duration. */
+/**
+ * After a late request, the limit on the requests in flight does not grow for so many times that request's duration.
+ */
 const REST = 8;
 
 export interface WindowedRequest {
@@ -22,11 +27,14 @@ export interface WindowedRequest {
  * are small for their latency, and none of them is late.
  */
 export class RequestWindow {
-  /** The number of entries in flight. */
+  /** The number of entries (loads, writes or locks) in all requests that are in flight. */
   entries = 0;
-  /** Oldest first. */
+  /** The requests in flight, oldest first. */
   readonly #open: WindowedRequest[] = [];
-  /** The duration of the last request that had none ahead of it. */
+  /**
+   * The usual latency of the store: the duration of the last request that had none ahead of it, or of a much faster one
+   * since.
+   */
   #latencyMs: number | undefined;
   readonly #most: number;
   #limit = LIMIT.first;
@@ -55,7 +63,9 @@ export class RequestWindow {
     return this.requests === 1 ? now : newest.sentAt + (oldest.sentAt + latencyMs - newest.sentAt) / (free + 1);
   }
 
-  /** {@link ended} has to follow. */
+  /**
+   * Counts a request that was just sent as in flight. The caller has to pass the result to {@link ended} when it ends.
+   */
   sent(entries: number, now: number): WindowedRequest {
     const request = { sentAt: now, entries, isFirst: this.requests === 0 };
     this.#open.push(request);

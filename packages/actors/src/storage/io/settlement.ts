@@ -2,7 +2,8 @@ import type { RecordWrite, StoredRecord } from "@rollcall/core/store";
 import type { TakenWrite, Writer } from "./writer.js";
 
 /**
- * Finds out from its record what has become of a write whose repetition was fenced.
+ * Finds out whether a write with an unknown outcome was applied, after its repetition was fenced. The first attempt may
+ * be what has fenced it: the record then has the next version, and the content of the write.
  *
  * A write that is visible need not be durable: the database may still wait for its replicas. So an empty write follows,
  * and only its response confirms both. That write also fences another instance that has got the same version.

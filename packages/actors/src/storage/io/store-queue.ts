@@ -26,22 +26,45 @@ import { rareWarnings, type WarnRarely } from "./rare-warnings.js";
 import { repeatingStore } from "./repeating-store.js";
 import type { Writer } from "./writer.js";
 
-/** Writes of this cost have a lane of their own, so that small ones do not wait behind them. */
+/**
+ * A write that costs this much or more (see `costOf`) goes into a commit queue of its own, so that small writes do not
+ * wait behind it.
+ */
 const LARGE_COST = 128 * 1024;
-/** Number of listings at a time for {@link StoreQueue.has}, with a store that cannot read records. */
+/**
+ * The most listings of keys that {@link StoreQueue.has} has in flight. It lists keys only if the store lacks `read`.
+ */
 const LISTINGS = 8;
-/** The least time between two requests of {@link StoreQueue.verify}, in milliseconds. */
+/** The least time between two checks of the store's identity by {@link StoreQueue.verify}, in milliseconds. */
 const VERIFY_EVERY_MS = 500;
 
-/** The requests of one node to one store. */
+/**
+ * Makes the requests of one node to one store.
+ *
+ * Thousands of actors load and write their records independently, and a request for each would overload the database.
+ * So the loads and writes that gather while a request is in flight share the next request (`LoadQueue`, `CommitQueue`).
+ * `RequestWindow` decides when requests may overlap, and `LiveBytes` makes loads wait for memory.
+ *
+ * What has to stay true although requests are shared, and can fail:
+ *
+ * - One bad record does not fail the other records of its request (`failed-requests.ts`).
+ * - A write is applied at most once, because it names the version that it expects. So it can be repeated after an
+ *   outage (`Outage`), or when its request seems lost (`repeating-store.ts`). A write that may have been applied is
+ *   never reported as not stored (`fenced-writes.ts`, `settlement.ts`).
+ * - No record is loaded from another database than the one that the node uses (`IdentifiedStore`).
+ */
 export class StoreQueue {
   /** Number of responses and messages that wait for a commit. */
   waiting = 0;
-  /** The error of the last request, until one succeeds. */
+  /** Describes the error of the last failed request to the store. Undefined again when a request succeeds. */
   problem: string | undefined;
-  /** @internal Whether that error needs a person, as a missing table does. */
+  /** @internal Whether the error in {@link problem} needs a person to mend it, as a missing table does. */
   isMisconfigured = false;
-  /** @internal Whether that error says that the store takes no writes. Only a write ends such a problem. */
+  /**
+   * @internal
+   * Whether the error in {@link problem} says that the store takes no writes. Only a successful write ends such a
+   * problem.
+   */
   isReadOnly = false;
   /**
    * @internal The latest request for due alarms. The next request waits for it, because the listings of all types
@@ -62,8 +85,8 @@ export class StoreQueue {
   readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
   readonly #outage: Outage;
   /**
-   * Fences late creations by loading their guards. Each guard stands in as its own guard, so that a missing one is not
-   * created.
+   * Keeps a commit without a response from creating its records later, by a fencing load of their guards (the locks of
+   * their shards). In that load each guard stands in as its own guard, so that a missing one is not created.
    */
   readonly #creations = new OpenCreations((guards) =>
     this.store.claim(guards, { ...this.#request, guardOf: (id) => id }),
@@ -133,7 +156,11 @@ export class StoreQueue {
     return this.#stopping.signal;
   }
 
-  /** @param guard with it, a missing record may stay missing until its first write */
+  /**
+   * Loads a record, and fences its earlier writers. The load shares a request with other loads.
+   *
+   * @param guard the lock of the record's shard. With it, a missing record may stay missing until its first write
+   */
   claim(id: RecordId, starter?: Starter, guard?: RecordId): Promise<StoredRecord> {
     return this.#claims.load(id, starter, guard);
   }
@@ -145,9 +172,11 @@ export class StoreQueue {
 
   /**
    * @internal
-   * Reads a version that the store has confirmed to this node. A version never changes, so any server may respond.
+   * Reads a record again, in a version that the store has confirmed to this node. The content of a version never
+   * changes, so any server may respond, even a replica.
    *
-   * @returns undefined if that fails. The fencing load that has to follow reports the error
+   * @returns undefined if the read fails, or finds another version. The fencing load that has to follow reports any
+   *   error
    */
   async reread(id: RecordId, version: number): Promise<StoredRecord | undefined> {
     const record = await this.#rereads?.load(id).catch(() => undefined);
@@ -168,22 +197,24 @@ export class StoreQueue {
     return (await listing)[0] === id.key;
   }
 
-  /** @internal */
+  /** @internal Lists keys of a collection, in one request. */
   keys(query: KeysQuery): Promise<readonly string[]> {
     return this.ask((store, request) => store.keys(query, request));
   }
 
-  /** @internal */
+  /** @internal Adds to {@link waiting}, the number of outputs that wait for a commit. A negative number subtracts. */
   countWaiting(outputs: number): void {
     this.waiting += outputs;
   }
 
-  /** @internal */
+  /** @internal Counts one refusal of this kind, for `explain()`. */
   countRefusal(kind: keyof StoreQueue["refusals"]): void {
     this.refusals[kind]++;
   }
 
-  /** The writer is asked for its write when the next commit begins. */
+  /**
+   * Queues a writer, in the queue for small or for large writes. It is asked for its write when the next commit begins.
+   */
   write(writer: Writer): void {
     ((writer.nextCost ?? 0) < LARGE_COST ? this.#commits.small : this.#commits.large).write(writer);
   }
@@ -205,12 +236,16 @@ export class StoreQueue {
     }
   }
 
-  /** @internal Resolves when the store responds. */
+  /** @internal Resolves when the present outage of the store is over, or at once if there is none. */
   available(): Promise<void> {
     return this.#outage.over();
   }
 
-  /** @internal Checks the identity in the background. `problem` and the store's `refusal` get the result. */
+  /**
+   * @internal
+   * Checks in the background that the store is still the same database. The result shows in {@link problem}, and in the
+   * store's `refusal`.
+   */
   verify(): void {
     const { clock } = this.#node;
     if (clock.now() < this.#verifiesFrom || this.store.id === undefined || this.stopped.aborted) return;
@@ -221,7 +256,10 @@ export class StoreQueue {
     detached(() => this.ask((_, request) => this.store.verify(request))).then(end, end);
   }
 
-  /** Makes one request, and notes whether the store works. */
+  /**
+   * Makes one request to the store, outside the queues. Notes from its outcome whether the store works: counts and logs
+   * a failure, and begins or ends an outage.
+   */
   async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
     const { clock, logger } = this.#node;
     const { changes } = this.store;
@@ -331,7 +369,11 @@ export class StoreQueue {
     );
   }
 
-  /** @returns whether the warning was due */
+  /**
+   * Logs a warning about the store, unless the same message was logged a short time ago.
+   *
+   * @returns whether the warning was logged
+   */
   #warn(details: object, message: string): boolean {
     return this.#warnRarely({ store: this.name, ...details }, message);
   }

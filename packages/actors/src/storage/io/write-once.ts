@@ -5,11 +5,11 @@ export interface SingleWrite {
   readonly write: RecordWrite;
   /** Makes the error for a write that was not confirmed. */
   readonly failure: (why: string, cause: unknown) => unknown;
-  /** Set if the record has several writers, so that a fenced write is no fault. */
+  /** Set if the record has several writers. A fenced write is no fault then, and `writeOnce` resolves with false. */
   readonly expectsConflicts?: boolean;
   /** Receives the version that the record has after the write. */
   readonly onVersion?: (version: number) => void;
-  /** If it aborts before the commit begins, nothing is sent. */
+  /** Cancels the write. If the signal aborts before the commit begins, nothing is sent. */
   readonly signal?: AbortSignal;
 }
 

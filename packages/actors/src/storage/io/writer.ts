@@ -1,43 +1,75 @@
 import { describeThrown } from "@rollcall/core";
 import type { RecordWrite } from "@rollcall/core/store";
 
-/** An alarm is a row with indexes. It costs a database about as much as so many bytes of a state. */
+/** What writing one alarm costs the database, in bytes of a state that cost as much. An alarm is a row with indexes. */
 const ALARM_BYTES = 2_048;
 
-/** An instance, a job or a repair that has something to write. */
+/**
+ * An instance, a job or a repair that has something to write. The commit queue asks it for its write when a commit
+ * begins, and tells it the outcome.
+ */
 export interface Writer {
   /**
-   * Undefined if nothing is left to write, or its last write is in flight. Otherwise `written` or `notWritten` follows.
+   * Hands the next write to the commit that is beginning. A call of `written` or `notWritten` follows. Returns
+   * undefined if nothing is left to write, or the writer's last write is still in flight.
    */
   takeWrite(): RecordWrite | undefined;
-  /** @param version the version that the write had in the end */
+  /**
+   * Called when the store has confirmed the write.
+   *
+   * @param version the version that the successful attempt has expected. The record now has the next one
+   */
   written(version?: number): void;
-  /** @param why as part of a sentence */
+  /**
+   * Called when the write has failed, or its outcome stays unknown.
+   *
+   * @param why the reason, as part of a sentence
+   */
   notWritten(why: string, cause?: unknown): void;
   /**
-   * Set if the record has several writers. It is called instead of `notWritten` when another one has come first. Such a
-   * writer repeats its failed writes by itself.
+   * Called instead of `notWritten` when another writer has changed the record first. Only a writer whose record has
+   * several writers sets it. Such a writer repeats its failed writes by itself.
    */
   fenced?(): void;
-  /** @internal Whether a write has been taken, and has no outcome yet. */
+  /** @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. */
   readonly isWriting?: boolean;
-  /** @internal Its write waits, because the store takes no writes. */
+  /** @internal Tells the writer that its write has to wait, because the store is read-only at present. */
   refused?(): void;
-  /** @internal Precedes `notWritten` if the store has certainly applied nothing since the last confirmed write. */
+  /**
+   * @internal
+   * Tells the writer, just before `notWritten`, that its record is certainly still as the last confirmed write has left
+   * it.
+   */
   unchanged?(): void;
-  /** Whether its record has neither a state nor alarms, and no other node can have loaded it. */
+  /**
+   * Whether the writer's record has neither a state nor alarms, and no other node can have loaded it. A fenced write
+   * may then be repeated after a new load.
+   */
   readonly ownsEmptyRecord?: boolean;
-  /** @internal Resolves when its permit is valid. */
+  /**
+   * @internal
+   * Resolves when the writer's permit is valid, so that {@link ownsEmptyRecord} can be true again after a late renewal.
+   */
   owned?(): Promise<void>;
-  /** About what the next write will cost; see {@link costOf}. */
+  /** An estimate of what the next write will cost (see {@link costOf}). Large writes go into a queue of their own. */
   readonly nextCost?: number;
-  /** The longest timeout of the calls whose writes wait. */
+  /**
+   * The longest timeout of the calls whose writes wait, in milliseconds. It decides how long the write waits in an
+   * outage.
+   */
   readonly timeoutMs?: number | undefined;
-  /** @internal How much longer than for a call its write waits, if it began to wait at `since`. Can fall meanwhile. */
+  /**
+   * @internal
+   * How much longer than the write of a call this write may wait for an unavailable store, if it began to wait at
+   * `since`. Tasks use this. The result can fall during the wait.
+   */
   extraPatienceMs?(since: number): number;
-  /** Whether nothing waits for its write any more. */
+  /** Whether nothing waits for the writer's write any more, so that the write need not be repeated. */
   readonly hasGivenUp?: boolean;
-  /** For a write in flight that leaves the state unchanged: whether a state is the one that the writer knows. */
+  /**
+   * Whether a state that was read from the store is the one that the writer knows. It helps to find out whether a write
+   * in flight was applied, if that write leaves the state unchanged.
+   */
   knowsState?(state: string | null): boolean;
 }
 
@@ -46,16 +78,19 @@ export interface TakenWrite {
   readonly write: RecordWrite;
   readonly bytes: number;
   readonly cost: number;
-  /** Set after an attempt that the store may have applied: its error, and when the first attempt began. */
+  /**
+   * Set after a failed attempt that the store may have applied all the same: the error of that attempt, when the first
+   * attempt began, and the number of failures.
+   */
   readonly unknown?: { readonly error: unknown; readonly since: number; readonly failures: number };
   /**
    * Set while another transaction keeps the record locked, or the store takes no writes: when the first attempt began,
    * and the number of attempts.
    */
   readonly locked?: { readonly since: number; readonly failures: number };
-  /** Set if `write` changes nothing, and only makes this earlier write durable. */
+  /** Set if `write` is an empty write that only makes an earlier one durable: that earlier write. See `settle`. */
   readonly confirms?: RecordWrite | undefined;
-  /** Whether another fencing load of the record was made for this write. */
+  /** Whether the write was fenced once, and its empty record was loaded again to repeat it. That is done only once. */
   readonly isReclaimed?: boolean;
 }
 

@@ -18,32 +18,49 @@ import { type NewRecord, NewRecords } from "./new-records.js";
 import { idOf, isInternal, nameOf } from "./record-names.js";
 
 /**
- * Attempts to write the identity while the loads of other nodes fence it, and the longest pause after the first
- * attempt, in milliseconds.
+ * How often a node tries to write the identity of the store, or a copy of it, while the loads of other nodes fence it.
  */
 const ATTEMPTS = 10;
+/** The base of the random backoff between two attempts to write the identity, in milliseconds. */
 const RETRY_MS = 10;
-/** For so long after a request that has shown the identity, other requests need no further check. In milliseconds. */
+/**
+ * For so long after a response has shown that the store is still the same database, loads and listings of alarms need
+ * no separate check of it. In milliseconds.
+ */
 const FRESH_MS = 2_000;
-/** A failover holds up commits for at least so long, in milliseconds. */
+/**
+ * The least time for which a failover of the database holds up commits, in milliseconds. No failover lies between two
+ * writes that are closer together, so only the later one has to be checked for a rollback.
+ */
 const FAILOVER_MS = 50;
-/** While checks fail, only so many writes wait for the next one. With their guards, they fit into a request. */
+/**
+ * The most confirmed writes that wait for the next check for a rollback. They pile up while checks fail. With their
+ * guards, so many still fit into one request.
+ */
 const MAX_UNCHECKED = 490;
 
-/** A record that had at least this version. */
+/**
+ * A record, and a version that the store has confirmed for it. A lower version later shows that the store has gone back
+ * in time.
+ */
 interface Mark extends RecordId {
   readonly version: number;
 }
 
-/** The store is not the database that this node has used. No wait mends that. */
+/**
+ * The store is not the database that this node has used. Waiting does not mend that, so the request is not repeated.
+ */
 export class WrongStoreError extends DiscoveryError {}
 
 export interface IdentityHooks {
-  /** What was read from the store may be wrong: the store has gone back in time, or was another one for a while. */
+  /**
+   * Called when what was read from the store may be wrong: the store has gone back in time (`hasGoneBack`), or was
+   * another database for a while.
+   */
   readonly onDoubt: (hasGoneBack: boolean) => void;
-  /** Whether this node waits for the store to have another identity. */
+  /** Whether this node should accept a store with this new identity, because it is the database of the other hosts. */
   readonly isAwaited: (id: string) => boolean;
-  /** Called each time that the store is refused, and when it is accepted again. */
+  /** Called each time that the node refuses the store as another database, and when it accepts the store again. */
   readonly onRefusal?: () => void;
 }
 
@@ -51,9 +68,18 @@ const highest = (marks: readonly Mark[]): Mark =>
   marks.reduce((one, other) => (other.version > one.version ? other : one));
 
 /**
- * Wraps a store, and refuses it unless it is the database that this node has found at first. Each fencing load includes
- * a copy of the identity, so nothing is loaded from another database. A commit needs no check: it rests on the version
- * from a fencing load.
+ * Wraps a store, and notices when it becomes another database, or goes back in time.
+ *
+ * The address of a database can come to lead elsewhere, and a restore or a failover can lose confirmed writes. The
+ * actors in memory then no longer fit their records. So each store has an identity, a record that its first node
+ * creates (`identity-record.ts`), and the node refuses the store unless it is the database that it has found at first.
+ * The only exception is a change to the database of the other hosts. To notice a rollback, the node remembers some
+ * versions that the store has confirmed (*marks*), and the records that it has created (`NewRecords`). It compares them
+ * with the store after failures and renewals, and restarts the stored actors if a write is lost.
+ *
+ * What has to stay true: each fencing load includes a copy of the identity, so nothing is loaded from another database.
+ * A commit needs no check, because it depends on the version from a fencing load. `ServiceAdmission` keeps two services
+ * from using the same records.
  *
  * After a restore under running nodes, a job keeps the progress that the cluster knows, so it repeats no occurrence.
  * Handed-over states from before the restore are dropped. An idle node notices an older dump of the same data only with
@@ -63,32 +89,53 @@ export class IdentifiedStore implements Store {
   readonly name: string;
   readonly peek?: NonNullable<Store["peek"]>;
   readonly read?: NonNullable<Store["read"]>;
-  /** Undefined until the store has responded. */
+  /** The identity of the database that this node uses. Undefined until the store has responded. */
   id: string | undefined;
-  /** Why this node refuses the store. */
+  /**
+   * The error with which requests fail while the store is not the database that this node has used. Otherwise
+   * undefined.
+   */
   refusal: DiscoveryError | undefined;
-  /** @internal While it is refused: the identity that it has now, if it has one. */
+  /**
+   * @internal
+   * While this node refuses the store: the identity of the database that it finds there now, if that has one.
+   */
   replacedBy: string | undefined;
-  /** How often the store has gone back in time, and when last. */
+  /** How often this node has found that the store has gone back in time. */
   rollbacks = 0;
+  /** When this node last found that the store has gone back in time. */
   wentBackAt = -Infinity;
-  /** @internal The number of responses that have shown that the store takes writes. */
+  /**
+   * @internal
+   * The number of responses that have shown that the store takes writes. When it grows, a read-only phase is over.
+   */
   changes = 0;
   readonly onDoubt: IdentityHooks["onDoubt"];
   readonly isAwaited: IdentityHooks["isAwaited"];
   readonly #onRefusal: IdentityHooks["onRefusal"];
   readonly #store: Store;
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
-  /** The copy that this node uses, and its version after the last fencing load. */
+  /**
+   * The copy of the identity record that this node includes in its loads, and its version after the last fencing load.
+   */
   #copy: Mark | undefined;
-  /** The last confirmed writes, for actors and for the tenure, and the last fencing load of an actor. */
+  /**
+   * The latest versions that the store has confirmed, for the checks for a rollback: of the last write of an actor, of
+   * the last write of a tenure or a lock (`own`), and of the last fencing load of an actor.
+   */
   #written: { actor?: Mark; own?: Mark; loaded?: Mark } = {};
   readonly #created = new NewRecords();
-  /** The writes of actors since the last renewal of the tenure that a failover may have followed. */
+  /**
+   * The confirmed writes of actors that a failover may have lost since. They are checked after the next renewal of the
+   * tenure.
+   */
   #unchecked: Mark[] = [];
   #actorWrittenAt = -Infinity;
   #signing: Promise<RecordId> | undefined;
-  /** Whether a request has failed, as in a failover, since the marks were compared. */
+  /**
+   * Whether the next load first has to check for a rollback. Set when a request has failed, as in a failover, or a
+   * write was fenced, since the marks were last compared.
+   */
   #isSuspect = false;
   #shownAt = -Infinity;
 
@@ -115,8 +162,8 @@ export class IdentifiedStore implements Store {
       const { actor, loaded } = this.#written;
       const newest = (actor && this.#created.get(actor)?.version) ?? 0;
       const created = ids.map((id) => this.#created.get(id));
-      // Only peek at the copy when actors load. Loads are frequent. Each update of one row would make the next one
-      // slower while a long transaction is open.
+      // If actors load, ask the store to only read the copy of the identity, and not to raise its version. Loads are
+      // frequent, and each update of that one row would make the next one slower while a long transaction is open.
       const peeked = ids.every(isInternal) ? undefined : idOf(copy);
       const records = await this.#store.claim([idOf(copy), ...ids], { ...request, peeked });
       const { state, version } = records[0] as StoredRecord;
@@ -164,10 +211,10 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Checks the identity, and creates it in a new store. Then writes the id of this node to a copy, where only the nodes
-   * of the same database can see it.
+   * Checks the identity of the store, and creates it in a new store. Then writes the id of this node (its signature)
+   * into a copy of the identity record, where only the nodes of the same database can see it.
    *
-   * @returns that copy
+   * @returns the id of that copy
    */
   sign(request?: StoreRequest): Promise<RecordId> {
     this.#signing ??= this.#watched(this.#sign(request)).finally(() => {
@@ -176,13 +223,16 @@ export class IdentifiedStore implements Store {
     return this.#signing;
   }
 
-  /** The node that has written a copy last. */
+  /** Reads the signature in a copy of the identity record: the id of the node that has written the copy last. */
   async signerOf(copy: RecordId, request?: StoreRequest): Promise<string | undefined> {
     const [state] = (await this.peek?.([copy], request)) ?? [(await this.claim([copy], request))[0]?.state];
     return parseIdentity(state)?.by;
   }
 
-  /** Finds out whether the store has gone back behind what it has confirmed. Rejects if it is another one. */
+  /**
+   * Checks for a rollback: reads records whose versions the store has confirmed, and calls {@link wentBack} if one is
+   * older now. Rejects if the store is another database. Does nothing if the store lacks `read`.
+   */
   async compare(request?: StoreRequest, ...further: readonly Mark[]): Promise<void> {
     const { rollbacks } = this;
     const copy = this.#copy;
@@ -196,7 +246,8 @@ export class IdentifiedStore implements Store {
     this.#accept(original?.state ?? null);
     const versions = new Map(marks.map((mark, at) => [nameOf(mark), records[at]?.version]));
     const versionOf = (id: RecordId) => versions.get(nameOf(id));
-    // Of the missing records, only the copy and new records count as lost. Others may have been removed in good order.
+    // Of the missing records, count only the copy of the identity and newly created records as lost writes. Other
+    // records may have been removed on purpose.
     const lost =
       marks.find((mark, at) => (versionOf(mark) ?? (at === 0 ? 0 : Infinity)) < mark.version) ??
       created.find(
@@ -213,7 +264,7 @@ export class IdentifiedStore implements Store {
   wentBack({ collection, key }: RecordId): void {
     const what = "the store has gone back in time, so confirmed writes may be lost, and the stored actors restart";
     let advice = "Look for a restore, or a failover to a replica that lags";
-    // A deletion leaves the same records as the loss of the first write.
+    // Mention deletion as a cause for a new record: deleting it looks the same as the loss of its first write.
     if (this.#created.get({ collection, key }) !== undefined)
       advice += ". This record is new, so deleting it by hand causes this error, too";
     this.#node.logger.error({ store: this.name, collection, key }, `${what}. ${advice}`);
@@ -235,8 +286,9 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Looks for a rollback in the records of a fencing load that has left the copy unchanged. `loaded` and `created` are
-   * from before its request.
+   * Looks for a rollback in the records that a fencing load has returned. This is needed if the load has left the copy
+   * of the identity unchanged, so that the copy's version shows nothing. `loaded` and `created` are what this node knew
+   * before the request.
    */
   #noteLoads(
     ids: readonly RecordId[],
@@ -260,7 +312,8 @@ export class IdentifiedStore implements Store {
     this.#shownAt = now;
     if (mark.collection.includes("/$/")) {
       this.#written.own = mark;
-      // Forget the last load. Otherwise each check would read its state, however large that is.
+      // Forget the mark of the last load. Otherwise each check for a rollback would read that record's state, however
+      // large.
       delete this.#written.loaded;
       return;
     }
@@ -270,7 +323,10 @@ export class IdentifiedStore implements Store {
     this.#actorWrittenAt = now;
   }
 
-  /** Looks for writes that were lost between two renewals. A loss that includes a renewal fences the next renewal. */
+  /**
+   * Looks for writes of actors that the store has lost between two renewals of the tenure. A loss that includes a
+   * renewal needs no such check, because it fences the next renewal.
+   */
   async #check(
     marks: readonly Mark[],
     created: readonly NewRecord[],
@@ -281,11 +337,14 @@ export class IdentifiedStore implements Store {
       this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
       this.#created.forget(created);
     } catch {
-      // The marks stay for the next renewal. The next load compares, too, and reports the error.
+      // The check has failed, so the marks stay for the next renewal. The next load checks, too, and reports the error.
     }
   }
 
-  /** @internal Rejects if the store is another one. */
+  /**
+   * @internal
+   * Checks that the store is still the same database, with a request that loads no actor. Rejects if it is another one.
+   */
   async verify(request: StoreRequest | undefined): Promise<void> {
     await (this.read === undefined ? this.claim([], request) : this.read([], request));
   }
@@ -294,7 +353,8 @@ export class IdentifiedStore implements Store {
     request: StoreRequest | undefined,
     load: (copy: Mark) => Promise<readonly Found[]>,
   ): Promise<readonly Found[]> {
-    // Compare first: a fencing load can raise a version above its mark, and so hide a rollback.
+    // Check for a rollback before the load: a fencing load can raise a version above the confirmed one, and so hide a
+    // rollback.
     if (this.#isSuspect || !this.#isFresh()) await this.compare(request);
     if (this.#copy === undefined || this.refusal !== undefined) await this.sign(request);
     for (let isAgain = false; ; isAgain = true) {
@@ -344,7 +404,13 @@ export class IdentifiedStore implements Store {
     throw this.#error("the store fences each commit of this node");
   }
 
-  /** @returns the id in the state of the original. @throws DiscoveryError unless it is that of this store */
+  /**
+   * Checks the stored state of the identity record against the identity that this node knows. Adopts the stored
+   * identity if the node knows none yet, or waits for that one. Otherwise a difference makes the node refuse the store.
+   *
+   * @returns the identity
+   * @throws DiscoveryError if the identity is missing, damaged or that of another database
+   */
   #accept(state: string | null): string {
     const { logger, self } = this.#node;
     const found = parseIdentity(state)?.id;

@@ -1,21 +1,24 @@
 import { type Clock, type Random, wallTime } from "@rollcall/core";
 import type { RecordId } from "@rollcall/core/store";
 
-/** The version of the record; see docs/reference/stored-form.md. */
+/** The version of the stored format of the identity record; see docs/reference/stored-form.md. */
 const FORMAT = 1;
-/** Nodes share so many copies of the identity. One for each node would be left behind by crashes. */
+/**
+ * The number of copies of the identity record in a store. Each node picks one at random, and includes it in its loads.
+ * The nodes share a fixed number, because a copy for each node would be left behind by crashes.
+ */
 const COPIES = 256;
 
 export interface IdentityRecord {
-  /** Begins with the time of its creation, so an older store sorts first. */
+  /** The identity of the database. It begins with the time of its creation, so an older store sorts first. */
   readonly id: string;
-  /** In a copy: the node that has written it last. */
+  /** Only in a copy of the identity record: the id of the node that has written the copy last, its signature. */
   readonly by?: string;
 }
 
 /**
- * The collection of the identity sorts after the collections of all types. A store that locks in order then locks a
- * copy last, and only briefly.
+ * The collection that holds the identity of the store, and its copies. Its name sorts after the collections of all
+ * types. A store that locks rows in order then locks a copy last, and only briefly.
  */
 const collectionOf = (system: string) => `${system}/~identity`;
 
@@ -40,7 +43,10 @@ export function formatIdentity(record: IdentityRecord): string {
   return JSON.stringify({ format: FORMAT, ...record });
 }
 
-/** Undefined if the state is missing or damaged. Later formats keep these members. */
+/**
+ * Parses the stored state of the identity record. Undefined if the state is missing or damaged. The format is not
+ * checked, because later formats keep these members.
+ */
 export function parseIdentity(state: string | null | undefined): IdentityRecord | undefined {
   try {
     const record = Object(JSON.parse(state ?? "null")) as IdentityRecord;

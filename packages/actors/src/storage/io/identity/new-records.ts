@@ -1,23 +1,27 @@
 import { isCreation, type RecordGuard, type RecordId, type RecordWrite, type WriteResult } from "@rollcall/core/store";
 import { idOf, nameOf } from "./record-names.js";
 
-/** While checks fail, only so many records wait for the next one. */
+/** The most newly created records that wait for the next check for a rollback. They pile up while checks fail. */
 const MAX_RECORDS = 50_000;
 
-/** A record, with its first version and the guard under which it was created. */
+/**
+ * A record that this node has created, with its first version, and the guard (the lock of its shard) under which it was
+ * created.
+ */
 export interface NewRecord extends RecordId {
   readonly version: number;
   readonly guard: RecordGuard;
 }
 
 /**
- * The records that this node has created since the store was last checked. A store that loses such a write shows no
- * lower version: the record is missing again. No other node has removed it while its guard is unchanged.
+ * Remembers the records that this node has created since the store was last checked for a rollback. A store that loses
+ * such a write shows no lower version: the record is just missing again. If its guard (the lock of its shard) is
+ * unchanged, no other node has removed the record, so the store has lost it.
  */
 export class NewRecords {
   readonly #records = new Map<string, NewRecord>();
 
-  /** The oldest first. */
+  /** The created records that wait for a check, oldest first. */
   get all(): NewRecord[] {
     return [...this.#records.values()];
   }
@@ -42,7 +46,11 @@ export class NewRecords {
     }
   }
 
-  /** Whether the store has lost a record that a request has found missing. @param record from before that request */
+  /**
+   * Whether a new record that a request has found missing was lost by the store, and not removed by a node.
+   *
+   * @param record the entry that {@link get} returned before that request
+   */
   isLost(record: NewRecord, guardVersion: number | undefined): boolean {
     return this.get(record) === record && guardVersion === record.guard.version;
   }

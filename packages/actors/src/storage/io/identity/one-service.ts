@@ -1,7 +1,10 @@
 import type { Store } from "@rollcall/core/store";
 import { type AdmissionContext, ServiceAdmission } from "./service-admission.js";
 
-/** The store of a backend, whose requests fail while its records belong to another service. */
+/**
+ * Wraps the store of a backend, so that its requests fail while its records belong to another service. See
+ * `ServiceAdmission`.
+ */
 export function forOneService(context: AdmissionContext): Store {
   const { store } = context;
   const admission = new ServiceAdmission(context);

@@ -5,7 +5,7 @@ export function nameOf({ collection, key }: RecordId): string {
   return `${collection} ${key}`;
 }
 
-/** Copies an id without further members, which a store may not expect. */
+/** Copies only the collection and the key of a record's id, because a store may not expect further members. */
 export const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, key });
 
 /** Whether a record is a tenure, a lock or the identity of the store. */

@@ -7,17 +7,21 @@ import { allCopies, parseIdentity } from "./identity-record.js";
 import { formatService, parseService, serviceRecordOf } from "./service-record.js";
 import { hasActed, type TimedListing } from "./signs-of-life.js";
 
-/**
- * Attempts to write the record while the loads of other nodes fence it, and the first pause of each backoff in
- * milliseconds.
- */
+/** How often a node tries to write its service into the service record, while the loads of other nodes fence it. */
 const ATTEMPTS = 10;
+/** The base of the backoff between two attempts to write the service record, or to list the nodes. In milliseconds. */
 const RETRY_MS = 10;
-/** How long a node waits for its own service to be listed, in milliseconds. */
+/** How long a node waits for its own service to appear in the backend's listing of nodes, in milliseconds. */
 const LISTED_MS = 1_000;
-/** For so long, a refusal is repeated without a request. In milliseconds. */
+/**
+ * After a node has found that another service owns the records, it repeats that error for so long without asking the
+ * database again. In milliseconds.
+ */
 const REFUSAL_MS = 500;
-/** Time that the owner has to register again after an outage of the database, in milliseconds. */
+/**
+ * After a failed request, the service that owns the records keeps them for this long even if none of its nodes is
+ * listed. They need that time to register again after an outage of the database. In milliseconds.
+ */
 const RECOVERY_MS = 30_000;
 
 export interface AdmissionContext {
@@ -29,9 +33,12 @@ export interface AdmissionContext {
 }
 
 /**
- * Decides whether the service of this node may use the records. They belong to the service that has used them last, for
- * as long as it has a listed node. An admitted node never asks again, so no other service can make its calls fail. A
- * refused host asks each second, because it has not read the identity of the store yet.
+ * Keeps two services that share a database from using the same records, by deciding whether the service of this node
+ * may use them.
+ *
+ * The records belong to the service that has used them last, for as long as it has a listed node. An admitted node
+ * never asks again, so no other service can make its calls fail. A refused host asks each second, because it has not
+ * read the identity of the store yet.
  */
 export class ServiceAdmission {
   isAdmitted = false;
@@ -40,9 +47,14 @@ export class ServiceAdmission {
   readonly #record: RecordId;
   #deciding: Promise<void> | undefined;
   #refusal: { readonly error: DiscoveryError; readonly at: number } | undefined;
-  /** The owner, when it was last listed. */
+  /**
+   * The other service that owns the records, and the last listing that had it. A later listing shows whether it runs.
+   */
   #seen: { readonly service: string; readonly listing: TimedListing } | undefined;
-  /** An owner that has run at the same time as this node. If it is not listed, it may only be restarting. */
+  /**
+   * Another service that has owned the records, and was seen to run at the same time as this node. It stays the owner
+   * even if it is not listed, because it may only be restarting.
+   */
   #rival: string | undefined;
   #failedAt = -Infinity;
 
@@ -124,7 +136,8 @@ export class ServiceAdmission {
   }
 
   /**
-   * The service of a listed node that has signed the identity. Older nodes do that, and do not record their service.
+   * Finds the service that uses the store from the signatures in the copies of the identity: the service of a listed
+   * node that has signed one. Nodes of older releases sign, but do not write the service record.
    */
   async #signerIn({ nodes }: TimedListing): Promise<string | undefined> {
     const { node, shared } = this.#context;

@@ -1,9 +1,12 @@
 import type { ListedNode } from "@rollcall/core/backend";
 
-/** Allows for rounding, and for the clock of the server. In milliseconds. */
+/**
+ * The margin when the expiries of a node's registration in two listings are compared. It allows for rounding, and for
+ * the clock of the server. In milliseconds.
+ */
 const TOLERANCE_MS = 250;
 
-/** The listed nodes, and the times between which the server has read them. */
+/** A listing of the registered nodes. The server has read them at some time between `sentAt` and `receivedAt`. */
 export interface TimedListing {
   readonly nodes: readonly ListedNode[];
   readonly sentAt: number;
@@ -11,8 +14,8 @@ export interface TimedListing {
 }
 
 /**
- * Whether a node of a service has registered, renewed or withdrawn between two listings. One listing proves nothing,
- * because a node that was killed stays listed until its registration expires.
+ * Whether a service is running: one of its nodes has registered, renewed or withdrawn between two listings. One listing
+ * proves nothing, because a node that was killed stays listed until its registration expires.
  */
 export function hasActed(service: string, earlier: TimedListing, later: TimedListing): boolean {
   const remainingIn = ({ nodes }: TimedListing) =>
