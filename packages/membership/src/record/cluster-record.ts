@@ -1,16 +1,22 @@
 import { isHost, isPort } from "@rollcall/core";
 import type { NodePromise } from "./promise.js";
 
-/** See docs/internals/cluster-record.md. */
+/** The version of the stored format of the cluster record. See docs/internals/cluster-record.md. */
 const FORMAT = 1;
-/** How many earlier tombstones a write keeps. A node whose tombstone is gone learns of its removal from its absence. */
+/**
+ * How many earlier tombstones (ids of removed nodes) a write of the record keeps. A node whose tombstone is gone learns
+ * of its removal because the record no longer lists it.
+ */
 const KEPT_TOMBSTONES = 128;
 
 export interface RecordedMember {
   readonly id: string;
   readonly host: string;
   readonly port: number;
-  /** Hashes of where the process listens. Two processes with a common one cannot listen on the same port. */
+  /**
+   * Hashes of the machine and the network namespace in which the process listens. Two processes with a common hash
+   * cannot listen on the same port, so a neighbour can prove that this process has ended.
+   */
   readonly places: readonly string[];
   readonly promise?: NodePromise | undefined;
 }
@@ -19,45 +25,79 @@ export interface OwnEntry extends RecordedMember {
   readonly promise: NodePromise;
 }
 
-/** How a side compares with another one. */
+/**
+ * What decides between two sides of a partition: the larger side wins, and of equal sides the one with the oldest
+ * member.
+ */
 export interface Weight {
-  /** The number of its members that are up. */
+  /** The number of the side's members that are up. */
   readonly size: number;
-  /** The lowest `upNumber` among them. */
+  /** The lowest `upNumber` among the side's members. It breaks a tie: the side with the oldest member wins. */
   readonly oldest: number;
 }
 
-/** The node that speaks for a side. */
+/** The node that writes the accusation for its side of a partition (`by` is its id), with the weight of that side. */
 export interface Speaker extends Weight {
   readonly by: string;
-  /** How soon it will repeat its accusation, in milliseconds. */
+  /**
+   * How soon the speaker will repeat its accusation, in milliseconds. Other nodes tell from it when the accusation is
+   * abandoned.
+   */
   readonly beatMs: number;
 }
 
-/** One side says which members it misses. The record holds at most one accusation. */
+/**
+ * The statement of one side of the cluster that it misses certain members, and will remove them unless they return. The
+ * record holds at most one accusation.
+ */
 export interface Accusation extends Speaker {
-  /** The revision in which the speaker has last repeated the accusation. */
+  /**
+   * The revision of the record in which the accuser has last repeated the accusation. It is the accuser's heartbeat.
+   */
   readonly beat: number;
   /** For each accused node, the revision since which it has been accused without a break. */
   readonly accused: Readonly<Record<string, number>>;
-  /** The accused nodes that are known to run. */
+  /** The accused nodes that are known to run, because they have objected, or another node has objected for them. */
   readonly objectors: readonly string[];
 }
 
-/** What the registry knows of a cluster. It has no holder: any member replaces it by compare-and-set. */
+/**
+ * The one small value in the registry that says which nodes are the cluster.
+ *
+ * The two sides of a partition cannot agree with each other on which side stays, but a side may still reach the
+ * registry. So the record decides. It has no holder: any member replaces it by compare-and-set. A side writes an
+ * *accusation* of the members that it misses, and later replaces them with tombstones. A node that reads its own
+ * tombstone is down.
+ *
+ * What has to stay true: each write has a higher revision than the record that it replaces, a node becomes up only
+ * after the record lists it, and a silent member is removed only after it has stopped its instances. `one-instance.ts`
+ * has the argument for the last point, and `record-times.ts` the durations.
+ *
+ * This file has the format, and the functions that make the next revision. `rules/` decides what to write, and
+ * `machine/` passes the inputs of `record-io.ts` to the rules. docs/internals/cluster-record.md has the rules in prose.
+ */
 export interface ClusterRecord {
-  /** Each cluster that forms has a new one. */
+  /** The id of the cluster. Each cluster that forms has a new one, so a node can tell that its cluster was replaced. */
   readonly id: string;
-  /** Grows with each write, also from one cluster to the next. */
+  /** Orders the versions of the record. It grows with each write, also from one cluster to the next. */
   readonly revision: number;
-  /** `leases` while the cluster has a member that does not keep the record. `members` is empty then. */
+  /**
+   * What decides which side of a partition stays. It is `leases` while the cluster has a member that does not keep the
+   * record, and `members` is empty then.
+   */
   readonly arbiter: "record" | "leases";
-  /** The name under which members take the lease of the formation. */
+  /**
+   * The owner name under which all members take the lease of the formation, which tells new processes that a cluster
+   * runs.
+   */
   readonly owner: string;
-  /** The nodes that may own something. */
+  /** The nodes that the cluster has admitted, and that may therefore own singletons, entities or jobs. */
   readonly members: readonly RecordedMember[];
   readonly tombstones: readonly string[];
-  /** Grows whenever an accusation is opened, or the record is built anew. */
+  /**
+   * Grows whenever an accusation is opened, or the record is built anew. If two revisions without an accusation have
+   * the same number, there was no accusation between them.
+   */
   readonly disputes: number;
   readonly accusation?: Accusation | undefined;
 }
@@ -67,6 +107,8 @@ export function formatRecord(record: ClusterRecord): string {
 }
 
 /**
+ * Parses and checks the stored value of the cluster record.
+ *
  * @returns undefined if the string is damaged
  * @throws Error if a later release has written it
  */
@@ -101,22 +143,31 @@ export function isAccused(record: ClusterRecord | undefined, nodeId: string): bo
   return record?.accusation?.accused[nodeId] !== undefined;
 }
 
-/** Whether a process outside the cluster has written an accusation. It has no weight, so any member may replace it. */
+/**
+ * Whether an accusation comes from a process outside the cluster, which wants to take the cluster's place. Such an
+ * accusation has no weight, so any member may replace it.
+ */
 export function isBySuccessor(accusation: Accusation | undefined): boolean {
   return accusation?.size === 0;
 }
 
-/** The next revision. */
+/** Returns the next revision of the record, with these changes. */
 export function revised(record: ClusterRecord, changes: Partial<ClusterRecord>): ClusterRecord {
   return { ...record, revision: record.revision + 1, ...changes };
 }
 
-/** The next revision, without an accusation. No node may conclude from earlier revisions that there was none. */
+/**
+ * Returns the next revision of a record that is built anew, without an accusation. It raises `disputes`, so that no
+ * node concludes from earlier revisions that there was no accusation in between.
+ */
 export function rebuilt(record: ClusterRecord, changes: Partial<ClusterRecord>): ClusterRecord {
   return revised(record, { accusation: undefined, disputes: record.disputes + 1, ...changes });
 }
 
-/** The record of a new cluster. Its revision follows the calendar, so that a backup of an earlier cluster looks older. */
+/**
+ * Returns the first record of a new cluster. Its revision is at least the wall-clock time, so that a backup of an
+ * earlier cluster looks older.
+ */
 export function founded(
   before: ClusterRecord | undefined,
   owner: string,
@@ -137,7 +188,10 @@ export function founded(
   };
 }
 
-/** The next revision, in which a side accuses exactly these nodes. */
+/**
+ * Returns the next revision of the record, in which the speaker's side accuses exactly these nodes. Without nodes, the
+ * accusation ends.
+ */
 export function accusing(record: ClusterRecord, speaker: Speaker, ids: readonly string[]): ClusterRecord {
   if (ids.length === 0) return revised(record, { accusation: undefined });
   const before = record.accusation;
@@ -148,7 +202,10 @@ export function accusing(record: ClusterRecord, speaker: Speaker, ids: readonly 
   return revised(record, { disputes, accusation: { ...speaker, beat, accused, objectors } });
 }
 
-/** The same revision, with tombstones in place of these nodes. */
+/**
+ * Returns the record with these nodes removed from its members, and added to its tombstones. The revision stays the
+ * same.
+ */
 export function without(record: ClusterRecord, ids: readonly string[]): ClusterRecord {
   const removed = new Set(ids);
   const members = record.members.filter(({ id }) => !removed.has(id));

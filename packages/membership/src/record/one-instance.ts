@@ -38,40 +38,53 @@
  */
 import { type RecordTimes, SELF_FENCE_MS } from "./record-times.js";
 
-/** What a node knows of one member that it misses, and of its own confirmations. All are times on its own clock. */
+/**
+ * What a node needs to compute how long it may run its instances while it misses one member, which may be accusing it.
+ * All times are on the node's own clock.
+ */
 export interface ViewOfAccused {
   readonly missingSince: number;
-  /** Whether the address of the missing member refuses connections. */
+  /** Whether the missing member seems to have ended, because its address refuses connections. */
   readonly hasEnded: boolean;
-  /** Whether this node reaches most members, and all members know step 5. */
+  /**
+   * Whether this node may go on for `electionMs` longer: it reaches most members, and all members that could accuse it
+   * are of a release that waits for that (step 5 above).
+   */
   readonly isMajority: boolean;
-  /** The end of the last confirmation by a record that accused only other nodes. */
+  /** When this node's last confirmation ends that came from a record which accused only other nodes. */
   readonly disputedUntil: number;
-  /** The end of the last confirmation by a record without any accusation. */
+  /** When this node's last confirmation ends that came from a record without any accusation. */
   readonly undisputedUntil: number;
 }
 
-/** What a node knows of a member that it accuses. All are times on its own clock. */
+/** What a node needs to compute when it may remove a member that it accuses. All times are on the node's own clock. */
 export interface ViewOfAccuser {
   readonly missingSince: number;
-  /** When the node first saw the accusation in the record. */
+  /** When the accuser first saw its accusation of the member in the record. */
   readonly accusedAt: number;
-  /** Since when the record had held no accusation before this one. `accusedAt` if the node does not know of such a time. */
+  /**
+   * Since when the record had held no accusation before this one, which can shorten the accuser's wait (step 4 above).
+   * `accusedAt` if the accuser does not know of such a time.
+   */
   readonly calmSince: number;
-  /** When the node has last missed most members. Negative infinity if it never has. */
+  /**
+   * When the accuser last missed most members. The accused may then be in a majority, which goes on for longer.
+   * Negative infinity if that has never happened.
+   */
   readonly missedMostAt: number;
 }
 
 /** Until when a node that misses a member may run its instances. */
 export function confirmedUntil({ electionMs, graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
   const { disputedUntil, hasEnded, isMajority, missingSince, undisputedUntil } = view;
-  // A proxy in front of this node may be what refuses. The others then take this node for ended, and do not wait for it.
+  // Give no grace if the member refuses connections, because a proxy in front of this node may be what refuses. The
+  // other members then take this node for ended, and do not wait for it.
   const graceUntil = missingSince + (hasEnded ? 0 : graceMs);
   const until = Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
   return until + (isMajority ? electionMs : 0);
 }
 
-/** From when a silent member has certainly stopped its instances. */
+/** From when the accuser may remove a silent member, because that member has certainly stopped its instances. */
 export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
   const { accusedAt, calmSince, missedMostAt, missingSince } = view;
   const { confirmedMs, electionMs, graceMs, noticeMs, stoppedMs, undisputedMs } = times;
@@ -88,7 +101,10 @@ export function selfFencesAt(lastReadAt: number): number {
   return lastReadAt + SELF_FENCE_MS;
 }
 
-/** What a node promises in its entry: so long after its last read, it has stopped its instances. */
+/**
+ * The duration that a node promises in its entry of the record: if it suspends itself without the registry, it has
+ * stopped its instances this long after its last read.
+ */
 export function stoppedWithinMs({ stoppedMs }: RecordTimes): number {
   return SELF_FENCE_MS + stoppedMs;
 }
@@ -100,7 +116,8 @@ export function stoppedWithinMs({ stoppedMs }: RecordTimes): number {
  * @param freeLeaseTtlMs the time to live of the lease of the formation, if step 5 applies
  */
 export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs?: number): number {
-  // A holder gives its lease up a fifth of the time to live before the registry does.
+  // A free lease shortens the wait. Its holder has given it up a fifth of the time to live before the registry did, and
+  // a holder that suspends itself has been suspended since then.
   const waitedMs = freeLeaseTtlMs === undefined ? 0 : SELF_FENCE_MS + freeLeaseTtlMs / 5;
   return accusedAt + withinMs - waitedMs;
 }

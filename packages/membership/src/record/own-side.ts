@@ -13,7 +13,10 @@ import { type ClusterRecord, isListed, type Weight } from "./cluster-record.js";
  */
 export type Role = "member" | "guest" | "successor" | "outsider";
 
-/** The members that this node reaches, as the decisions about the record need them. */
+/**
+ * This node's side of a possible partition: the members that it reaches. The rules ask it for the size of the side, and
+ * for the role of this node in the record.
+ */
 export class OwnSide {
   readonly selfId: string;
   readonly table: MembershipTable;
@@ -25,7 +28,7 @@ export class OwnSide {
     this.missing = missing;
   }
 
-  /** With this node. */
+  /** The living members that this node reaches, itself included. */
   get present(): Member[] {
     return [...this.table.members()].filter(({ node }) => this.has(node.id));
   }
@@ -52,7 +55,7 @@ export class OwnSide {
     return member !== undefined && counts(member);
   }
 
-  /** Whether this node knows that another one is down. */
+  /** Whether this node knows that a node is down, or has been removed. */
   isGone(nodeId: string): boolean {
     return this.table.get(nodeId)?.status === "down" || this.table.tombstones.has(nodeId);
   }
@@ -64,7 +67,10 @@ export class OwnSide {
     return record.members.every(({ id }) => this.has(id) || this.isGone(id)) ? "successor" : "outsider";
   }
 
-  /** How many nodes have their turn before this one: the leader, and then the others by id, which no zone shares. */
+  /**
+   * This node's place in the order in which the nodes of a side try to write the record, from 0. The leader comes
+   * first. The others follow by id, an order that does not put the nodes of one zone together.
+   */
   rank(leaderId: string | undefined): number {
     const { selfId } = this;
     if (leaderId === selfId) return 0;

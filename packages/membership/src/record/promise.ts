@@ -2,18 +2,28 @@
 export type WithoutRegistry = "auto" | "suspend" | "continue";
 
 /**
- * Part of a node's entry in the record. The node promises to read the record at rest, and to end an accusation by a new
- * process. The entries of older releases have no promise.
+ * What a node promises in its entry of the cluster record: to read the record even while nothing happens, and to end an
+ * accusation by a new process. A new process can then tell from a lasting accusation that the cluster has gone. The
+ * entries of older releases have no promise.
  */
 export interface NodePromise {
   readonly withoutRegistry: WithoutRegistry;
-  /** If the node suspends itself: it has stopped its instances so long after its last read. In milliseconds. */
+  /**
+   * If the node suspends itself without the registry, it has stopped its instances this long after its last read of the
+   * record. In milliseconds.
+   */
   readonly withinMs: number;
-  /** On Linux: the hashes of the running kernel and of the host name, with a space between them. */
+  /**
+   * Lets nodes find out that they are containers on one machine. Only on Linux: the hashes of the running kernel and of
+   * the host name, with a space between them.
+   */
   readonly container?: string | undefined;
 }
 
-/** An entry of the record is small, whatever a member sends. */
+/**
+ * The valid form of `NodePromise.container`: two short hashes. It keeps an entry of the record small, whatever a member
+ * sends.
+ */
 const CONTAINER = /^\S{1,16} \S{1,16}$/;
 
 interface Promiser {
@@ -21,18 +31,25 @@ interface Promiser {
   readonly promise?: unknown;
 }
 
-/** What all listed nodes have promised. */
+/**
+ * The promises of all nodes in the record, summed up. A new process computes from it how long to wait before it takes
+ * their place.
+ */
 export interface ClusterPromise {
-  /** Whether each of them suspends itself without the registry. */
+  /** Whether each listed node suspends its instances when it cannot read the record. */
   readonly suspends: boolean;
-  /** Whether a free lease of the formation shows that each node that suspends itself has done so. */
+  /**
+   * Whether a free lease of the formation shows that each listed node that suspends itself without the registry has
+   * done so. That holds for a single node, and if no node suspends itself.
+   */
   readonly endsWithLease: boolean;
   readonly withinMs: number;
 }
 
 /**
- * Whether two nodes advertise the same host, or are two containers of one kernel. Processes with one host name that were
- * given different addresses count as different machines: each address can fail alone.
+ * Whether two nodes run on one machine: they advertise the same host, or are two containers of one kernel. Processes
+ * with one host name that were given different addresses count as different machines, because each address can fail
+ * alone.
  */
 export function shareMachine(one: Promiser, other: Promiser): boolean {
   if (one.host === other.host) return true;
@@ -40,12 +57,18 @@ export function shareMachine(one: Promiser, other: Promiser): boolean {
   return first !== second && first?.split(" ")[0] === second?.split(" ")[0];
 }
 
-/** One fault cuts off all nodes of one machine, and none of them misses a member. */
+/**
+ * Whether a node suspends its instances while it cannot read the record. With `auto` it does so if all members run on
+ * one machine: one fault can cut off all of them, and none of them would miss a member.
+ */
 export function suspends(withoutRegistry: WithoutRegistry, isOneMachine: boolean): boolean {
   return withoutRegistry === "suspend" || (withoutRegistry === "auto" && isOneMachine);
 }
 
-/** Undefined if the record lists no node, or a node that has promised nothing. */
+/**
+ * Sums up the promises of all nodes in the record. Undefined if the record lists no node, or a node that has promised
+ * nothing.
+ */
 export function promiseOf(record: { readonly members: readonly Promiser[] } | undefined): ClusterPromise | undefined {
   const members = record?.members ?? [];
   const promises = members.flatMap(({ promise }) => readPromise(promise) ?? []);
@@ -59,7 +82,10 @@ export function promiseOf(record: { readonly members: readonly Promiser[] } | un
   };
 }
 
-/** Undefined for a promise that this release does not understand. */
+/**
+ * Checks a promise that has come from the record or from a member. Undefined if it is missing, or this release does not
+ * understand it.
+ */
 export function readPromise(value: unknown): NodePromise | undefined {
   const { container, withinMs, withoutRegistry } = Object(value) as NodePromise;
   const isKnown = ["auto", "suspend", "continue"].includes(withoutRegistry) && Number.isFinite(withinMs);

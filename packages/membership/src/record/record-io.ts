@@ -7,20 +7,29 @@ import type { MissingMembers } from "../sides/missing-members.js";
 import type { ClusterRecord } from "./cluster-record.js";
 import type { RecordMessage } from "./record-messages.js";
 
-/** What the machine may look at. It changes none of this. */
+/** The state of the node that the `RecordMachine` may read. The machine changes none of it. */
 export interface RecordView {
   readonly table: MembershipTable;
   readonly missing: MissingMembers;
   readonly leaderId: string | undefined;
-  /** Whether this node leads, and has all that the first members need, the lease of the formation included. */
+  /**
+   * Whether this node may found a new cluster: it leads, and has all that the first members need, the lease of the
+   * formation included.
+   */
   readonly mayForm: boolean;
-  /** Whether something keeps this node from even trying to form a cluster. */
+  /**
+   * Whether something keeps this node from even trying to form a cluster. It then only dials the nodes that the record
+   * lists.
+   */
   readonly isHeldBack: boolean;
   /** Whether a handshake of this node has failed for a secret, a certificate or an admission hook. */
   readonly wasRefused: boolean;
-  /** The time since the epoch. It only numbers the first revision of a cluster. */
+  /** The wall-clock time, in milliseconds since the epoch. It only numbers the first revision of a new cluster. */
   readonly wallTimeMs: number;
-  /** The lease of the formation. See `KeptLease`. */
+  /**
+   * The state of the lease of the formation, which lets only one cluster form, and shows that a cluster runs. See
+   * `KeptLease`.
+   */
   readonly formation: {
     readonly lease: { readonly name: string; readonly ttlMs: number };
     readonly standing: LeaseStanding;
@@ -28,10 +37,10 @@ export interface RecordView {
     readonly refusedAs: string | undefined;
   };
   readonly peers: {
-    /** The number of open connections. */
+    /** The number of this node's open connections to peers. */
     readonly open: number;
     isOpen(nodeId: string): boolean;
-    /** Whether a member is known to have a protocol without the record. */
+    /** Whether a member is known to speak an older protocol, which does not have the cluster record. */
     isOlder(nodeId: string): boolean;
   };
   /** Whether the downing strategy may still hold its lease, because it has downed a member a short time ago. */
@@ -39,65 +48,86 @@ export interface RecordView {
 }
 
 /**
- * The result of a dial. `replaced`: another process has the address, or the node has said that it is down. `closes` is
- * no proof of an end: besides a proxy, a running node with other settings of TLS closes connections.
+ * What a dial has found at the address of a node. `replaced`: another process has the address, or the node has said
+ * that it is down. `closes` is no proof that the node has ended: besides a proxy, a running node with other settings of
+ * TLS closes connections.
  */
 export type Presence = "joined" | "rejects" | "refuses" | "closes" | "replaced" | "silent";
 
-/** The registry's response to a request, which has the number that its output gave it. */
+/**
+ * The registry's response to a read or a write of the record. `request` is the number from the output that asked for
+ * it.
+ */
 export type RegistryResponse = {
   readonly request: number;
-} /** Without a version, the key does not exist. With a version and no record, its value is damaged. */ & (
+} /** A read without a version has found no key. With a version and no record, the stored value is damaged. */ & (
   | { readonly kind: "read"; readonly record: ClusterRecord | undefined; readonly version: string | undefined }
-  /** Without a version, another node has changed the record first. */
+  /**
+   * The result of a compare-and-set. Without a version, it has failed because another node has changed the record
+   * first.
+   */
   | { readonly kind: "written"; readonly version: string | undefined }
   | { readonly kind: "failed"; readonly problem: string; readonly err?: unknown }
 );
 
 export type RecordInput =
   | RegistryResponse
-  /** The time `nextAt` has come. */
+  /** The time that the machine has asked for with `nextAt` has come. */
   | { readonly kind: "tick" }
-  /** The members, the missing ones or the lease of the formation have changed. */
+  /** The `RecordView` has changed: the members, the missing members or the lease of the formation. */
   | { readonly kind: "viewChanged" }
-  /** The node is about to decide whether it may run its instances, by `confirmedUntil`. */
+  /** The node is about to decide whether it may run its instances, so the machine has to update `confirmedUntil`. */
   | { readonly kind: "confirm" }
   | { readonly kind: "message"; readonly from: UniqueNode; readonly message: RecordMessage }
-  /** These members were absent, and have themselves answered a recent ping. No member does that for a node that is down. */
+  /**
+   * These members were absent, and have themselves responded to a recent ping. That shows that they have not removed
+   * this node, because no member responds to a node that is down.
+   */
   | { readonly kind: "acked"; readonly nodeIds: readonly string[] }
   | { readonly kind: "dialled"; readonly nodeId: string; readonly presence: Presence }
   | { readonly kind: "connectionLost"; readonly nodeId: string }
-  /** Another process has the address of a member. */
+  /** The member `node` has been replaced: another process has its address. */
   | { readonly kind: "replaced"; readonly node: UniqueNode }
   | { readonly kind: "memberDown"; readonly nodeId: string }
   /** This node has left in order, and runs no instance any more. */
   | { readonly kind: "left" }
-  /** The leader cannot keep the lease of the formation, and asks this node to take it. */
+  /** The leader cannot keep the lease of the formation, and asks this node to take the lease in its place. */
   | { readonly kind: "standIn" };
 
 export type RecordOutput =
   | { readonly kind: "read"; readonly request: number }
-  /** A compare-and-set. Without a version, the key must not exist. */
+  /** Replaces the record in the registry by compare-and-set. Without a version, the key must not exist. */
   | {
       readonly kind: "write";
       readonly request: number;
       readonly record: ClusterRecord;
       readonly version: string | undefined;
     }
-  /** Without an open connection, the message is dropped, and a connection is opened for the next one. */
+  /**
+   * Sends a message to a member. Without an open connection, the message is dropped, and a connection is opened for the
+   * next one.
+   */
   | { readonly kind: "send"; readonly to: UniqueNode; readonly message: RecordMessage }
   /** Opens a connection to a member, unless one is open or being opened. */
   | { readonly kind: "connect"; readonly to: UniqueNode }
-  /** Opens a new connection, which replaces a silent one. With an id, the input `dialled` follows. */
+  /**
+   * Opens a new connection to an address, which replaces a silent one. If `to` has an id, the input `dialled` reports
+   * the result.
+   */
   | { readonly kind: "dial"; readonly to: { readonly host: string; readonly port: number; readonly id?: string } }
-  /** Pings all members. With `needsAck`, only a response shows that a member is present. */
+  /**
+   * Pings all members, to find out which of them are missing. With `needsAck`, only a response shows that a member is
+   * present.
+   */
   | { readonly kind: "callRoll"; readonly needsAck: boolean }
   | { readonly kind: "down"; readonly nodeIds: readonly string[] }
-  /** This node is down. With `isAtOnce`, it has nothing to tell other nodes before it ends. */
+  /** Downs this node itself. With `isAtOnce`, the node has nothing to tell other nodes before it ends. */
   | { readonly kind: "expel"; readonly reason: string; readonly isAtOnce?: boolean }
-  /** These three concern the lease of the formation. See `want`, `actAs` and `retake` of `KeptLease`. */
+  /** Says whether this node should ask for the lease of the formation. See `KeptLease.want`. */
   | { readonly kind: "wantLease"; readonly isWanted: boolean }
+  /** Sets the owner name under which this node takes the lease of the formation. See `KeptLease.actAs`. */
   | { readonly kind: "leaseAs"; readonly owner: string | undefined }
+  /** Takes the lease of the formation anew. See `KeptLease.retake`. */
   | { readonly kind: "retakeLease" }
   | { readonly kind: "log"; readonly level: "info" | "warn"; readonly details: object; readonly message: string };
 

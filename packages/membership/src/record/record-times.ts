@@ -5,39 +5,59 @@
 import type { SwimOptions } from "@rollcall/swim";
 import { type SideTimes, sideTimes } from "../sides/side-times.js";
 
-/** How often a node decides again while anything is open. */
+/** How often the record machine reviews its decisions while anything is unsettled, such as a missing member. */
 export const TICK_MS = 100;
-/** The pause between two attempts, such as two reads of a node that follows the record. */
+/**
+ * The pause between two attempts, such as two reads of a node that follows the record closely because members are
+ * missing.
+ */
 export const RETRY_MS = 250;
-/** How long a process that runs may take to respond, to a peer or through the record. */
+/** How long a running process may take to respond, either to a peer or by writing the record. */
 export const RESPONSE_MS = 1_000;
-/** How long the registry may be away, as for an election, without stopping an instance. */
+/**
+ * How long the registry may be unavailable, as during the election of its leader, without any instance being stopped.
+ */
 export const INTERRUPTION_MS = 5_000;
 
-/** The pause between two reads at rest, and between two questions to one node. Two of them fit into a response. */
+/**
+ * The pause between two reads of the record while nothing happens, and between two questions to one node. Two such
+ * pauses fit into `RESPONSE_MS`.
+ */
 export const POLL_MS = RESPONSE_MS / 2;
 
 /**
- * How long a node that suspends itself without the registry goes on after its last read: 7 s. That read can lie a poll
- * before an interruption, and the next one a poll and a new connection after it.
+ * How long a node that suspends itself without the registry goes on after its last read of the record: 7 s. That
+ * outlasts an interruption of the registry: the last read can lie a poll before the interruption, and the next read a
+ * poll and a new connection after it.
  */
 export const SELF_FENCE_MS = INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS;
 
-/** The comments give the times for a backend's defaults. `one-instance.ts` has the inequality that they have to satisfy. */
+/**
+ * The durations that the rules of the cluster record use, in milliseconds. The comments give the values for a backend's
+ * defaults. `one-instance.ts` has the inequality that the durations have to satisfy.
+ */
 export interface RecordTimes extends SideTimes {
-  /** How long a node that misses a member goes on before its first confirmation: 1.5 s. */
+  /**
+   * How long a node that misses a member may run its instances before a read of the record has to confirm it: 1.5 s.
+   */
   readonly graceMs: number;
-  /** How much longer a majority goes on, so that its grace outlasts an interruption of the registry: 3.5 s. */
+  /**
+   * How much longer a node in a majority runs its instances without a confirmation, so that it outlasts an interruption
+   * of the registry, such as an election: 3.5 s.
+   */
   readonly electionMs: number;
-  /** How long a confirmation lasts, from when its request was sent: 4 s. */
+  /**
+   * How long a read that finds a node listed and not accused lets the node run its instances, from when the read was
+   * sent: 4 s.
+   */
   readonly confirmedMs: number;
-  /** For how long after a member went missing a record without any accusation confirms a node: 3.6 s. */
+  /** For how long after a member went missing a record without any accusation lets a node run its instances: 3.6 s. */
   readonly undisputedMs: number;
-  /** From the end of its confirmations until a node has stopped its instances, with a margin: 2.5 s. */
+  /** The time from the end of a node's confirmations until the node has stopped its instances, with a margin: 2.5 s. */
   readonly stoppedMs: number;
   /** How long a silent member is missing before it is removed: 8.8 s. */
   readonly patienceMs: number;
-  /** How long a roll call takes until its result is reported: 0.56 s. */
+  /** How long a roll call (a ping to all members) takes until its result is reported: 0.56 s. */
   readonly rollCallMs: number;
 }
 
@@ -47,7 +67,8 @@ export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTi
   const holdMs = stopMs;
   const graceMs = sides.holdMs - holdMs;
   const toleratedStallMs = 2 * noticeMs;
-  // A tenth of a time is left for what follows it: a connection after a stall, a request after a confirmation.
+  // A margin of a tenth leaves time for the next step: for a new connection after a tolerated stall (`patienceMs`), and
+  // for a request after a confirmation (`undisputedMs`).
   const slack = 1 / 10;
   return {
     ...sides,

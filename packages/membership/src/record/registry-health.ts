@@ -2,29 +2,38 @@ import { RESPONSE_MS } from "./record-times.js";
 
 export type RequestKind = "read" | "write";
 
-/** How well the registry works for this node. An accused node is assumed to fare no better. */
+/**
+ * Measures the latency and the outages of the registry, as this node sees them. An accused node is assumed to fare no
+ * better, and gets that much more time to object.
+ */
 export class RegistryHealth {
-  /** When the last successful request was sent. */
+  /** When the last successful request to the registry was sent. */
   askedAt = -Infinity;
-  /** The sum of the times from a response to the next one, if a request has failed in between. In milliseconds. */
+  /**
+   * For how long the registry has failed in all, in milliseconds: the sum of the times from a response to the next one,
+   * if a request has failed in between.
+   */
   failedMs = 0;
   #isFailing = false;
   #respondedAt: number | undefined;
   #recoveredAt = -Infinity;
-  /** The last request first. */
+  /** The durations of the last two reads and the last two writes, each with the latest first. */
   #tookMs: Record<RequestKind, readonly [number, number]> = { read: [0, 0], write: [0, 0] };
 
-  /** When the last outage ended. Infinite after a failure, until the next response. */
+  /** When the last outage of the registry ended. Infinite after a failure, until the next response. */
   get worksSince(): number {
     return this.#isFailing ? Infinity : this.#recoveredAt;
   }
 
-  /** How long the last read or the last write took, in milliseconds. */
+  /**
+   * The latency of the registry: the duration of the last read or the last write, whichever took longer. In
+   * milliseconds.
+   */
   get latencyMs(): number {
     return Math.max(this.#tookMs.read[0], this.#tookMs.write[0]);
   }
 
-  /** The same, but a single slow request does not count. */
+  /** The latency of the registry without outliers: like {@link latencyMs}, but a single slow request does not count. */
   get usualLatencyMs(): number {
     return Math.max(Math.min(...this.#tookMs.read), Math.min(...this.#tookMs.write));
   }
@@ -32,7 +41,7 @@ export class RegistryHealth {
   succeeded(kind: RequestKind, sentAt: number, now: number): void {
     const gapMs = this.#isFailing ? now - (this.#respondedAt ?? now) : 0;
     this.failedMs += gapMs;
-    // A shorter time without a response is a single failure, and no outage.
+    // Count the gap as an outage only if it was longer than `RESPONSE_MS`. A shorter one is a single failure.
     if (gapMs > RESPONSE_MS) this.#recoveredAt = now;
     this.#isFailing = false;
     this.#respondedAt = now;
@@ -45,7 +54,7 @@ export class RegistryHealth {
     this.#respondedAt ??= sentAt;
   }
 
-  /** The next incident begins without the measurements of this one. */
+  /** Forgets the measured latencies when all is settled, so that the next incident begins without those of this one. */
   rest(): void {
     this.#tookMs = { read: [0, 0], write: [0, 0] };
   }

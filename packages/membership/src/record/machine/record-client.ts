@@ -3,13 +3,16 @@ import type { Emit, RecordOutput, RegistryResponse } from "../record-io.js";
 import { RESPONSE_MS, RETRY_MS } from "../record-times.js";
 import { RegistryHealth, type RequestKind } from "../registry-health.js";
 
-/** A read without a response does not hold up the next one for longer than this. */
+/**
+ * How long a read of the record without a response holds up the next read, in milliseconds. After that, the next read
+ * is sent beside it.
+ */
 const OVERTAKE_MS = RESPONSE_MS - RETRY_MS;
 const MAX_OPEN_READS = 6;
 
 export interface RecordClientContext {
   readonly emit: Emit;
-  /** Where the record lies, for the log. */
+  /** Where the record lies in the registry, for log messages. */
   readonly where: { readonly lease: string; readonly key: string };
   /** Whether this node writes its record again if the registry has lost it. Otherwise it forgets the record. */
   readonly restoresRecord: () => boolean;
@@ -24,15 +27,18 @@ interface OpenRequest {
 export interface Write {
   readonly before: ClusterRecord | undefined;
   readonly next: ClusterRecord;
-  /** What follows if the write succeeds. */
+  /** The outputs that the machine emits if this write of the record succeeds. */
   readonly afterwards: readonly RecordOutput[];
 }
 
-/** What a response has brought. */
+/** What the machine learns from one response of the registry. */
 export interface News {
-  /** Set if `record` is what the registry has held at this time or later. */
+  /**
+   * Set if the response has shown the current record: when its request was sent. The registry has held
+   * `RecordClient.record` at this time or later.
+   */
   readonly foundAt?: number | undefined;
-  /** Set if a write has succeeded. */
+  /** The write that the response has confirmed, if any. */
   readonly written?: Write | undefined;
 }
 
@@ -41,18 +47,24 @@ export class RecordClient {
   record: ClusterRecord | undefined;
   /** When the last request was sent that has found or written {@link record}. */
   readAt = -Infinity;
-  /** When the last request was sent. */
+  /** When the last read or write was sent to the registry, whatever its outcome. It paces the reads. */
   askedAt = -Infinity;
   readonly health = new RegistryHealth();
   readonly #context: RecordClientContext;
-  /** The requests without a response, oldest first. */
+  /** The requests to the registry that have had no response yet, by their numbers, oldest first. */
   readonly #requests = new Map<number, OpenRequest>();
   readonly #problems: { read?: string | undefined; write?: string | undefined } = {};
   #lastRequest = 0;
-  /** What the next write expects. Undefined until a read has settled a conflict or an unknown outcome. */
+  /**
+   * The version in the registry that the next compare-and-set expects. Undefined after a conflict or an unknown
+   * outcome, until a read has found the version.
+   */
   #expected: { readonly version: string | undefined } | undefined;
   #learntAt = -Infinity;
-  /** Open requests that were sent before this time count as lost. They are left to their timeouts. */
+  /**
+   * Open requests that were sent before this time count as lost, because a later request has overtaken a read. They are
+   * left to their timeouts, and new requests do not wait for them.
+   */
   #lostBefore = -Infinity;
   #writableAt = -Infinity;
 
@@ -60,30 +72,39 @@ export class RecordClient {
     this.#context = context;
   }
 
-  /** Why the last read or the last write has failed. */
+  /** Why the last read or the last write of the record has failed. Undefined if neither has. */
   get problem(): string | undefined {
     return this.#problems.read ?? this.#problems.write;
   }
 
-  /** Whether the last read has not failed. A failed write is no sign of an outage, because no other write may follow it. */
+  /**
+   * Whether the registry can be read: the last read has not failed. A failed write is no sign of a lasting outage,
+   * because no other write may follow it and show the recovery.
+   */
   get canRead(): boolean {
     return this.#problems.read === undefined;
   }
 
-  /** The node has nothing to write. The next incident begins without the faults of this one. */
+  /**
+   * Called when the node has nothing to write. Forgets the last failed write and the latencies, so that the next
+   * incident begins without them.
+   */
   rest(): void {
     this.#problems.write = undefined;
     this.health.rest();
   }
 
-  /** Starts a read, unless the last request was sent less than `everyMs` ago. */
+  /** Starts a read of the record, unless the last request was sent less than `everyMs` ago. */
   follow(everyMs: number, now: number): void {
     const pauseMs = Math.max(everyMs, this.#awaited().length > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
     if (this.#requests.size >= MAX_OPEN_READS || now < this.askedAt + pauseMs) return;
     this.#context.emit({ kind: "read", request: this.#open({ kind: "read", sentAt: now }) });
   }
 
-  /** Tries to replace {@link record}. Reads instead if the version is unknown, so the caller has to decide again. */
+  /**
+   * Tries to replace {@link record} in the registry by compare-and-set. Reads instead if the version is unknown, and
+   * does nothing while another write is open. So the caller has to decide again later.
+   */
   write(next: ClusterRecord, now: number, afterwards: readonly RecordOutput[] = []): void {
     const expected = this.#expected;
     if (this.#awaited().some(({ kind }) => kind === "write") || now < this.#writableAt) return;
@@ -96,7 +117,11 @@ export class RecordClient {
     this.#context.emit({ kind: "write", request, record: next, ...expected });
   }
 
-  /** A member has sent a revision that it has read or written. @returns whether that is newer than {@link record} */
+  /**
+   * Adopts a revision of the record that a member has sent, if it is newer than {@link record}.
+   *
+   * @returns whether it was newer
+   */
   learn(record: ClusterRecord, now: number): boolean {
     const isNewer = record.revision > (this.record?.revision ?? 0);
     if (isNewer) this.#adopt(record, undefined, now);
@@ -141,7 +166,8 @@ export class RecordClient {
     const { emit, restoresRecord, where } = this.#context;
     const known = this.record;
     const isOlder = known !== undefined && (found?.revision ?? 0) < known.revision;
-    // A later request was faster.
+    // Ignore an older revision if the read was sent before this node learnt of the newer one. The read was only
+    // overtaken, and the registry has lost nothing.
     if (isOlder && sentAt <= this.#learntAt) return false;
     const isDamaged = version !== undefined && found === undefined;
     const what = `the member list in the registry ${isDamaged ? "is damaged" : found ? "has gone back" : "has vanished"}`;
@@ -173,9 +199,9 @@ export class RecordClient {
 
   #failed({ kind, sentAt }: OpenRequest, { err, problem }: { err?: unknown; problem: string }, now: number): void {
     const { emit, where } = this.#context;
-    // A later request has succeeded.
+    // Ignore this failure if a later request has already succeeded.
     if (sentAt < (kind === "write" ? this.#lostBefore : this.readAt)) return;
-    // Once for each outage, which can last for hours.
+    // Log only the first failure of an outage, because an outage can last for hours.
     if (this.problem === undefined) {
       const details = { ...where, request: kind, err };
       emit({ kind: "log", level: "warn", details, message: "cannot use the member list in the registry" });

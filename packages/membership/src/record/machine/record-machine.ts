@@ -22,7 +22,7 @@ import { RecordClient } from "./record-client.js";
 import { RecordWriter } from "./record-writer.js";
 
 export interface RecordMachineOptions {
-  /** The entry of this node. */
+  /** The entry with which this node is to be listed in the record. */
   readonly own: OwnEntry;
   readonly key: string;
   readonly times: RecordTimes;
@@ -30,14 +30,22 @@ export interface RecordMachineOptions {
 }
 
 /**
- * Says who may act in a cluster with a backend: which nodes are members, which side of a partition stays, and until when
- * this node may run its instances. docs/internals/cluster-record.md has the rules in prose.
+ * Says who may act in a cluster with a backend: which nodes are members, which side of a partition stays, and until
+ * when this node may run its instances. docs/internals/cluster-record.md has the rules in prose.
+ *
+ * These decisions depend on the order and the timing of events, which tests have to be able to replay. So they are a
+ * state machine, with the inputs and outputs of `record-io.ts`. This class passes each input to the rules in
+ * `../rules`, applies each record that the node sees, and decides when to read next. `RecordWriter` asks the rules what
+ * to write, and `RecordClient` keeps track of the requests and of the latest revision.
+ *
+ * What has to stay true: only a response of the registry confirms this node, and only from when its request was sent. A
+ * record that a member has passed on can down nodes, but confirms nothing.
  *
  * The machine has no I/O, no clock and no randomness. Only {@link step} changes it. The caller performs the outputs in
  * their order, and gives the input `tick` at {@link nextAt}.
  */
 export class RecordMachine {
-  /** When the machine needs the input `tick`. */
+  /** When the caller has to give the machine its next input `tick`. Infinite if the machine needs none. */
   nextAt = Infinity;
   readonly #own: OwnEntry;
   readonly #view: RecordView;
@@ -49,11 +57,17 @@ export class RecordMachine {
   readonly #writer: RecordWriter;
   readonly #outputs: RecordOutput[] = [];
   readonly #emit: Emit = (output) => void this.#outputs.push(output);
-  /** Whether the record has listed a member of this cluster since leases last decided. */
+  /** Whether the record belongs to this node's cluster: it has listed a known member since leases last decided. */
   #isOurs = false;
-  /** The id of the record that has last listed this node. */
+  /**
+   * The cluster id of the record that has last listed this node. A record with another id may be that of a cluster that
+   * has replaced this one.
+   */
   #listedIn: string | undefined;
-  /** The node follows the record until a read that was sent after this time has succeeded. */
+  /**
+   * The node reads the record often until a read that was sent after this time has succeeded. Anything that may have
+   * led to an accusation of this node moves the time forward.
+   */
   #doubtedAt = -Infinity;
   #hasLeft = false;
 
@@ -76,14 +90,18 @@ export class RecordMachine {
     this.#writer = new RecordWriter({ ...options, emit, side, client, accusations, confirmation, selfFencing });
   }
 
-  /** @throws Error if a member has sent the record of a later release */
+  /**
+   * Handles one input, and returns the outputs that the caller has to perform.
+   *
+   * @throws Error if a member has sent the record of a later release
+   */
   step(input: RecordInput, now: number): RecordOutput[] {
     this.#isOurs ||= this.#listsKnownMember;
     this.#handle(input, now);
     return this.#outputs.splice(0);
   }
 
-  /** The latest revision that this node has seen. */
+  /** The latest revision of the cluster record that this node has seen. */
   get record(): ClusterRecord | undefined {
     return this.#client.record;
   }
@@ -93,7 +111,10 @@ export class RecordMachine {
     return this.#client.problem;
   }
 
-  /** What this node still has to write after it has left. It does not wait for a registry that fails. */
+  /**
+   * The record that this node still has to write after it has left as the last member. Undefined if there is none, or
+   * the registry fails: the node does not wait for it then.
+   */
   get recordAfterLeave(): ClusterRecord | undefined {
     const { problem, record } = this;
     return this.#hasLeft && problem === undefined && record
@@ -101,7 +122,7 @@ export class RecordMachine {
       : undefined;
   }
 
-  // `Arbiter` describes the following queries. There, `findsRivals` is `isInherited`.
+  // The following queries serve the interface `Arbiter`, which describes them. There, `findsRivals` is `isInherited`.
 
   get decides(): boolean {
     if (this.#isOurs || this.#listsKnownMember) return true;
@@ -111,7 +132,7 @@ export class RecordMachine {
     return this.#client.readAt === -Infinity || table.lastUpNumber === 0 || ![...table.members()].some(counts);
   }
 
-  /** As of the last input `confirm`. */
+  /** Until when this node may run its instances, as computed at the last input `confirm`. */
   get confirmedUntil(): number {
     return Math.min(this.#confirmation.until, this.#selfFencing.until);
   }
@@ -123,7 +144,8 @@ export class RecordMachine {
   get findsRivals(): boolean {
     const role = this.#role;
     if (role === "outsider") return promiseOf(this.record) !== undefined || this.#writer.succession.hasSeenLastLeave;
-    // Nodes that do not keep the record may have formed a cluster since. They hold the lease under another name.
+    // The record cannot show a cluster of nodes that do not keep it, and such nodes may have formed one since. They
+    // would hold the lease of the formation under another name than that in the record.
     return role === "successor" && this.#view.formation.refusedAs !== this.record?.owner;
   }
 
@@ -174,7 +196,8 @@ export class RecordMachine {
         this.#review(now);
         break;
       case "viewChanged":
-        // A review passes over all members, so a large cluster gathers its changes.
+        // Delay the review by 0.1 ms for each member. A review passes over all members, so a large cluster gathers
+        // several changes for one review.
         this.#wakeBy(now + this.#view.table.size / 10);
         break;
       case "confirm":
@@ -186,18 +209,21 @@ export class RecordMachine {
         this.#wakeBy(now);
         break;
       case "acked":
-        // An ack says what a `vouch` says. A busy node would read a `vouch` too late.
+        // Count the ack of a ping as a `vouch`: both say that the member has not removed this node. A busy node would
+        // read a `vouch` too late.
         for (const id of input.nodeIds) this.#confirmation.vouched(id, now, now);
         break;
       case "dialled":
         if (succession.predecessors.dialled(input.nodeId, input.presence)) this.#wakeBy(now);
         break;
       case "connectionLost":
-        // The members may take this node for ended, for example if its proxy has closed all connections.
+        // Read the record often for a while, to object in time. The members may take this node for ended and accuse it,
+        // for example if its proxy has closed all connections.
         if (this.#view.table.get(input.nodeId)?.status === "up") this.#followFor(RESPONSE_MS + POLL_MS, now);
         break;
       case "replaced":
-        // Without the registry, the new process cannot find the cluster by itself.
+        // If the registry fails, dial the new process at the member's address. Without the registry, that process
+        // cannot find the cluster by itself.
         if (this.problem !== undefined)
           this.#emit({ kind: "dial", to: { host: input.node.host, port: input.node.port } });
         break;
@@ -286,7 +312,8 @@ export class RecordMachine {
       if (isListed(record, selfId)) this.#listedIn = record.id;
       else if (record.id !== this.#listedIn || record.arbiter === "leases") this.#listedIn = undefined;
       const accused = this.#accusations.note(record, now);
-      // The first member that reads the accusation of a new process ends it, so the others need not know.
+      // Tell the newly accused members, so that they can object. That is not needed if a new process accuses them: the
+      // first member that reads such an accusation ends it.
       for (const id of isBySuccessor(record.accusation) ? [] : accused) {
         const to = table.get(id)?.node;
         if (id === selfId) this.#writer.dispute.noteOwnAccusation(now);
@@ -299,25 +326,33 @@ export class RecordMachine {
     this.#downRemoved();
   }
 
-  /** A removed node can appear among the members later, if it belonged to the cluster that this one has replaced. */
+  /**
+   * Downs the members for which the record has a tombstone. This is checked again and again, because a removed node can
+   * appear among the members later, if it belonged to the cluster that this one has replaced.
+   */
   #downRemoved(): void {
     const { table } = this.#view;
     const nodeIds = this.record?.tombstones.filter((id) => table.get(id) !== undefined && !this.#side.isGone(id)) ?? [];
     if (nodeIds.length > 0) this.#emit({ kind: "down", nodeIds });
   }
 
-  /** Why this node is down, if the record says so. */
+  /**
+   * The reason why this node has to go down, if the record shows that it was removed or its cluster replaced. Otherwise
+   * undefined.
+   */
   #removalBy(record: ClusterRecord): string | undefined {
     const { id: selfId } = this.#own;
     const isOutside = !isListed(record, selfId) && this.#role === "outsider";
     if (record.id !== (this.#listedIn ?? record.id)) {
-      // While leases decide, a record lists no node. It can then be a later one of this node's own cluster.
+      // Take a record with another id for a foreign cluster's only if it is the arbiter. While leases decide, a record
+      // lists no node, and can be a later one of this node's own cluster.
       const isForeign = isOutside && record.arbiter === "record" && this.#side.isUp(selfId);
       const wasSuspended = this.#confirmation.needsWitnesses || this.#selfFencing.hasLapsed;
       if (isForeign || wasSuspended || record.tombstones.includes(selfId))
         return "another cluster has taken the place of this one in the registry, because it could not reach this one";
     }
-    // The record keeps only the last tombstones.
+    // A node that its own cluster's record no longer lists counts as removed even without a tombstone, because the
+    // record keeps only the last tombstones.
     const isDropped = record.id === this.#listedIn && this.#isOurs && isOutside;
     if (!isDropped && !record.tombstones.includes(selfId)) return undefined;
     return "the other members could not reach this node, and have removed it from the member list";
@@ -344,7 +379,10 @@ export class RecordMachine {
     this.#read(role, isBusy, now);
   }
 
-  /** A node follows the record closely while it has a doubt, and slowly at rest. */
+  /**
+   * Decides when to read the record, and when to review next. The node reads often while anything is in doubt, such as
+   * a missing member or an accusation, and rarely otherwise.
+   */
   #read(role: Role | undefined, isBusy: boolean, now: number): void {
     const { leaderId, missing, peers, table } = this.#view;
     const { id: selfId } = this.#own;
@@ -355,19 +393,22 @@ export class RecordMachine {
     const isSettled = role === undefined ? this.#side.isUp(selfId) : role === "member" && !accusation;
     const follows = !isSettled || client.readAt === -Infinity || client.readAt < this.#doubtedAt;
     if (follows) {
-      // A node that has lost most of its connections may be taken for ended, and has little time to object.
+      // Read at each tick if this node has lost most of its connections. It may be taken for ended, and then has little
+      // time to object.
       const isAlert = now < this.#doubtedAt && 2 * peers.open < table.living;
-      // Up to a hundred members make a hundred reads a second together.
+      // Read less often in a larger cluster, so that up to a hundred members make at most a hundred reads a second
+      // together.
       const usualMs = Math.min(RESPONSE_MS, Math.max(RETRY_MS, (RESPONSE_MS * table.size) / 100));
       client.follow(isAlert ? TICK_MS : usualMs, now);
     } else {
-      // The leader reads for the cluster. All other members together read as often, unless each is self-fencing.
+      // While nothing is in doubt, the leader reads once per poll, and all other members together read as often. A
+      // member that suspends itself without the registry has to read once per poll itself.
       const everyMs = leaderId === selfId || this.#selfFencing.binds(client.record) ? POLL_MS : POLL_MS * table.size;
       const restMs = this.problem === undefined ? everyMs : Math.min(everyMs, INTERRUPTION_MS);
       client.follow(restMs, now);
       this.#wakeBy(Math.max(now + TICK_MS, client.askedAt + restMs));
     }
-    // The accuser removes members at the times that it has computed, so it looks more often.
+    // Review more often if this node is the accuser, so that it removes members at the times that it has computed.
     const isSpeaker = accusation?.by === selfId && this.problem === undefined;
     if (follows || isBusy || now <= this.#doubtedAt) this.#wakeBy(now + (isSpeaker ? TICK_MS / 4 : TICK_MS));
     else client.rest();

@@ -21,7 +21,10 @@ import { Succession } from "../rules/succession.js";
 import type { RecordClient, Write } from "./record-client.js";
 import { logWrite } from "./record-log.js";
 
-/** How many members keep the list in the record up to date. Each leaves that to the one before for a poll. */
+/**
+ * How many members keep the list of members in the record up to date. They take turns by rank: each waits `POLL_MS`
+ * longer than the one before it.
+ */
 const LIST_WRITERS = 3;
 
 export interface RecordWriterContext {
@@ -55,7 +58,12 @@ export class RecordWriter {
     this.holder = new FormationHolder(context.view.formation, context.emit);
   }
 
-  /** @param role undefined while leases decide. @returns whether something is left to do */
+  /**
+   * Decides what this node has to write into the record now, and starts that write.
+   *
+   * @param role undefined while leases decide
+   * @returns whether something is left to do
+   */
   act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
     const { selfFencing, client, confirmation, own, side, view } = this.#context;
     const { leaderId, missing, table } = view;
@@ -66,20 +74,25 @@ export class RecordWriter {
     if (role === "guest") this.succession.predecessors.forget();
     const standsAccused = isAccused(record, own.id);
     const rank = side.rank(leaderId);
-    // No listed node is up that could end an accusation, and an accused successor would never admit itself.
+    // As a successor, end any accusation in the record. No listed node is up that could end it, and an accused
+    // successor would never admit itself.
     const asSuccessor =
       role === "successor" && record.accusation ? revised(record, { accusation: undefined }) : undefined;
     const next = role === "member" ? this.dispute.next(record, rank, now) : asSuccessor;
     if (selfFencing.lacksLease && selfFencing.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
-    // A removed node releases the lease if it is the last that has taken it.
+    // After a write that removes nodes, take the lease of the formation anew. A removed node releases the lease if it
+    // is the last that has taken it.
     if (next !== undefined)
       client.write(next, now, next.tombstones === record.tombstones ? [] : [{ kind: "retakeLease" }]);
     return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
   }
 
-  /** Writes what a member has decided, with the condition that its own write would have. */
+  /**
+   * Writes a revision for a member that cannot reach the registry, if it directly follows the record that this node
+   * knows. That is the condition of the member's own write. Otherwise sends the member that record.
+   */
   writeFor(member: UniqueNode, next: ClusterRecord, now: number): void {
     const { client, emit, side } = this.#context;
     const { record } = client;
@@ -88,7 +101,10 @@ export class RecordWriter {
     else emit({ kind: "send", to: member, message: { kind: "record", text: formatRecord(record) } });
   }
 
-  /** Tells the members that have to know of a write, because they may not reach the registry themselves. */
+  /**
+   * Follows up a successful write: logs it, and sends a changed list of members to the members that have to know it,
+   * because they may not reach the registry themselves.
+   */
   written({ afterwards, before, next }: Write): void {
     const { emit, own, side, view } = this.#context;
     logWrite(emit, before, next);
@@ -104,7 +120,10 @@ export class RecordWriter {
     }
   }
 
-  /** After a change of the password, only the new nodes reach the registry. */
+  /**
+   * If the registry fails for this node, asks the joining nodes to write the revision that admits them. After a change
+   * of the password, only the new nodes reach the registry.
+   */
   #delegate(record: ClusterRecord, now: number): void {
     const { client, emit, view } = this.#context;
     if (client.problem === undefined || view.missing.size > 0 || now < this.#delegatedAt + POLL_MS) return;
@@ -131,7 +150,10 @@ export class RecordWriter {
     return true;
   }
 
-  /** Takes the record as the successor of the listed nodes, or as the holder of the lease of the formation. */
+  /**
+   * Tries to write the record of a new cluster, for a node that is outside the recorded one. The node does so as the
+   * successor of the listed nodes, or as the holder of the lease of the formation.
+   */
   #found(record: ClusterRecord | undefined, now: number): boolean {
     const { own, view } = this.#context;
     const { formation } = view;
@@ -140,7 +162,8 @@ export class RecordWriter {
       return true;
     }
     const mayFound = view.table.lastUpNumber === 0 ? view.mayForm : this.holder.acquire(view.leaderId === own.id, now);
-    // Under the name in the record, the lease excludes no member. A running cluster would take it back within its time.
+    // Holding the lease under the name in the record proves nothing at first, because all members take it under that
+    // name. So wait for its time to live, within which a running cluster would take it back.
     const isShared = record?.arbiter === "record" && formation.heldAs === record.owner;
     this.#sharedSince = isShared ? Math.min(this.#sharedSince, now) : Infinity;
     const isAlone = !isShared || now >= this.#sharedSince + formation.lease.ttlMs;
@@ -150,7 +173,10 @@ export class RecordWriter {
     return true;
   }
 
-  /** Lets the record decide again when all members keep it, and no side that has lost by a lease can still ask for one. */
+  /**
+   * While leases decide, writes a new record so that the record decides again. That waits until all members keep the
+   * record, and no side that has lost by a lease can still ask for one.
+   */
   #rebuild(record: ClusterRecord | undefined, now: number): boolean {
     const { view } = this.#context;
     const owner = view.formation.heldAs;

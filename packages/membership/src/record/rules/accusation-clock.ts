@@ -3,28 +3,39 @@ import { removableAt } from "../one-instance.js";
 import { POLL_MS, RESPONSE_MS, type RecordTimes } from "../record-times.js";
 import type { RegistryHealth } from "../registry-health.js";
 
-/** An objection takes a read that has just missed the accusation, another read and a write. */
+/**
+ * How many requests to the registry an accused node needs to object: a read that has just missed the accusation,
+ * another read and a write. The accuser allows time for them.
+ */
 const OBJECTION_REQUESTS = 3;
-/** After how many missed repetitions other nodes replace an accusation. */
+/**
+ * An accusation counts as abandoned when its accuser has missed so many repetitions. Other nodes may then replace it.
+ */
 const MISSED_BEATS = 2.5;
 
-/** What the accuser knows of an accused node. */
+/** What the accuser knows of an accused node, to compute when it may remove that node. */
 export interface Suspect {
   readonly id: string;
   readonly missingSince: number;
   readonly hasEnded: boolean;
   readonly isByMinority: boolean;
-  /** See `ViewOfAccuser`. */
+  /** When the accuser last missed most members, so that the accused may be in a majority. See `ViewOfAccuser`. */
   readonly missedMostAt: number;
 }
 
-/** When this node first saw that a node is accused. */
+/**
+ * When this node first saw the accusation of one node in the record. The waits before that node's removal count from
+ * then.
+ */
 interface SeenAccusation {
   readonly revision: number;
   readonly at: number;
   /** Since when the record had held no accusation before this one. */
   readonly calmSince: number;
-  /** `RegistryHealth.failedMs` at that time. */
+  /**
+   * `RegistryHealth.failedMs` when the accusation was first seen. Later failures of the registry extend the time to
+   * object.
+   */
   readonly failedMs: number;
 }
 
@@ -42,18 +53,25 @@ export class AccusationClock {
     this.#registry = registry;
   }
 
-  /** When the accuser has to repeat its accusation. */
+  /** When the accuser has to repeat its accusation, so that other nodes do not take it for abandoned. */
   get nextBeatAt(): number {
     return this.#beat.at + Math.min(this.beatMs, this.#beat.everyMs);
   }
 
-  /** Whether the accuser has ended, or has lost the registry while this node has had it. */
+  /**
+   * Whether the accuser has stopped repeating its accusation, so that another node may replace it. The accuser has then
+   * ended, or has lost the registry while this node has reached it.
+   */
   get isAbandoned(): boolean {
     const { askedAt, worksSince } = this.#registry;
     return askedAt > Math.max(this.#beat.at, worksSince) + MISSED_BEATS * Math.max(this.beatMs, this.#beat.everyMs);
   }
 
-  /** @returns the nodes that are newly accused */
+  /**
+   * Notes the accusation in a record that this node has seen, and starts the clock for each newly accused node.
+   *
+   * @returns the ids of the nodes that are newly accused
+   */
   note({ accusation, disputes, revision }: ClusterRecord, now: number): string[] {
     const before = this.#seen;
     const calm = this.#calm;
@@ -74,14 +92,18 @@ export class AccusationClock {
     return [...this.#seen].flatMap(([id, seen]) => (before.get(id) === seen ? [] : id));
   }
 
-  /** Whether a node counts as ended, so that nothing waits for it to stop. */
+  /**
+   * Whether an accused node counts as ended: it refuses connections, and has not objected. Its removal then does not
+   * wait for its instances to stop.
+   */
   isEnded({ hasEnded, id }: Pick<Suspect, "hasEnded" | "id">): boolean {
     return hasEnded && !this.#objectors.has(id);
   }
 
   /**
-   * When the time of an accused node to object has begun. That time stands still while the registry fails, and leaves room
-   * for the requests of an objection. Infinite if the node is not accused, or while the registry fails.
+   * From when an accused node can be expected to have read its accusation, so that its time to object counts. This is
+   * when this node first saw the accusation, plus the time for which the registry has failed since, plus room for the
+   * requests of an objection. Infinite if the node is not accused, or while the registry fails.
    */
   readableAt(nodeId: string): number {
     const { failedMs, latencyMs, worksSince } = this.#registry;
@@ -90,25 +112,34 @@ export class AccusationClock {
     return seen.at + failedMs - seen.failedMs + OBJECTION_REQUESTS * latencyMs;
   }
 
-  /** From when the node may be removed. Infinite if it is not accused, or while the registry fails. */
+  /**
+   * From when an accused node may be removed from the record. Infinite if it is not accused, or while the registry
+   * fails.
+   */
   dueAt(suspect: Suspect): number {
     const { id, isByMinority, missingSince } = suspect;
     const { confirmedMs, patienceMs } = this.#times;
     const seen = this.#seen.get(id);
     if (seen === undefined) return Infinity;
     const readableAt = this.readableAt(id);
-    // After an outage, the node may notice later that the registry is back. The network may have come back with it.
+    // Remove no node right after an outage of the registry. The accused may notice later that the registry is back, and
+    // the network may have come back with it.
     const earliest = this.#registry.worksSince + RESPONSE_MS;
-    // A node that has lost most connections reads the record very often. A majority has not, so it needs longer.
+    // A node that seems to have ended gets only a short time to object: if it runs, it has lost most connections, and
+    // reads the record very often. The members of an accused majority have not, so they get longer.
     if (this.isEnded(suspect)) return Math.max(earliest, readableAt + POLL_MS + (isByMinority ? RESPONSE_MS : 0));
     const stoppedAt = removableAt(this.#times, { ...suspect, accusedAt: seen.at, calmSince: seen.calmSince });
-    // If most nodes run and no side is larger, the whole network has failed. Removing them would gain little.
+    // Wait twice as long if a minority accuses a node that objects. If most nodes run and no side is larger, the whole
+    // network has failed, and removing them would gain little.
     const patientUntil = missingSince + patienceMs * (isByMinority && this.#objectors.has(id) ? 2 : 1);
     const objectedAt = readableAt + (isByMinority ? confirmedMs : RESPONSE_MS);
     return Math.max(stoppedAt, patientUntil, objectedAt, earliest);
   }
 
-  /** An objection has to fit between two beats, or its compare-and-set would always fail. */
+  /**
+   * The time between two repetitions of this node's accusation, in milliseconds. It grows with the latency of the
+   * registry: an objection has to fit between two repetitions, or its compare-and-set would always fail.
+   */
   get beatMs(): number {
     return Math.ceil(RESPONSE_MS + 2 * OBJECTION_REQUESTS * this.#registry.usualLatencyMs);
   }

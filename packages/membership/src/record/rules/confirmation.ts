@@ -12,17 +12,21 @@ export interface ConfirmationContext {
 }
 
 /**
- * Until when a node that misses members may run its instances. Each read that finds it listed and not accused confirms
- * it for a while. `one-instance.ts` says why the other side waits long enough.
+ * Computes until when a node that misses members may run its instances. Each read of the record that finds the node
+ * listed and not accused *confirms* it: the node may go on for a while. `one-instance.ts` says why the other side waits
+ * long enough.
  */
 export class Confirmation {
-  /** From when the node is suspended, as of the last {@link review}. */
+  /**
+   * From when this node has to suspend its instances, as of the last {@link review}. Infinite if nothing limits them.
+   */
   until = Infinity;
   readonly #context: ConfirmationContext;
   /**
-   * The members that this node has missed while it was suspended. They may have removed it, and can seem to be back all
-   * the same: a new node passes probes on between the sides. So each has to vouch for this node, or the record has to.
-   * The value says until when the member cannot have removed this node.
+   * The members that this node has missed while it was suspended, and that keep it suspended. They may have removed
+   * this node, and can seem to be back all the same, because a new node passes probes on between the sides. So each of
+   * them has to vouch that this node is still a member, or the record has to confirm that. The value says until when
+   * the member cannot have removed this node.
    */
   readonly #witnesses = new Map<string, number>();
   #askedAt = -Infinity;
@@ -44,6 +48,8 @@ export class Confirmation {
   }
 
   /**
+   * Extends this node's confirmation if a record that it has read lists it, and does not accuse it.
+   *
    * @param decides false if the record shows that leases decide
    * @param foundAt when the request for the record was sent. Undefined if a member has sent it, which confirms nothing
    */
@@ -61,14 +67,18 @@ export class Confirmation {
   }
 
   /**
-   * Stops waiting for a member that has vouched for this node within `graceMs`. The member now waits for this node
-   * before it grants a shard, but not for ever, so only a quick response counts.
+   * Notes that a member has vouched for this node (it has not removed this node), so that the member no longer keeps
+   * this node suspended. The member now waits for this node before it grants a shard, but not for ever. So only a
+   * response within `graceMs` counts.
    */
   vouched(nodeId: string, askedAt: number, now: number): void {
     if (now - askedAt < this.#context.times.graceMs) this.#witnesses.delete(nodeId);
   }
 
-  /** For a witness that is gone, the members are asked in turn for a record that has removed it. */
+  /**
+   * Asks the members that keep this node suspended (its witnesses) whether it is still a member. A witness that is gone
+   * cannot respond, so the other members are asked in turn for a record that has removed that witness.
+   */
   askWitnesses(record: ClusterRecord | undefined, now: number): void {
     const { emit, side } = this.#context;
     if (!this.needsWitnesses || now < this.#askedAt + RETRY_MS) return;
@@ -83,12 +93,12 @@ export class Confirmation {
     }
   }
 
-  /** Computes {@link until}. */
+  /** Computes {@link until}, the time from which this node is suspended, from the members that are missing now. */
   review(record: ClusterRecord | undefined, decides: boolean, now: number): void {
     const { side } = this.#context;
-    // Nodes without the record vouch for no member.
+    // While leases decide, wait for no member to vouch for this node. Nodes without the record never do.
     if (!decides) this.#witnesses.clear();
-    // A node that was never up owns nothing.
+    // Do not suspend a node that was never up, because it owns nothing.
     this.until = side.isUp(side.selfId) ? this.#besideMissing(record, now) : Infinity;
   }
 
@@ -101,7 +111,8 @@ export class Confirmation {
     let earliest = Infinity;
     for (const [member, { isAfterPause, since }] of missing) {
       const { id } = member.node;
-      // A node that stood still may have been removed by members that have ended since.
+      // After a pause of this process, do not rely on a member having ended. The member may have removed this node
+      // during the pause, and ended afterwards.
       const hasEnded = missing.hasEnded(id) && !isAfterPause;
       if (!counts(member) || (hasEnded && isMajority)) continue;
       const until = confirmedUntil(times, {
@@ -110,7 +121,8 @@ export class Confirmation {
         isMajority: outlastsElection && !isAfterPause,
         ...confirmations,
       });
-      // A member that has ended removes no node, but a new process on its machine can.
+      // Once this node is suspended, the missing member has to vouch for it, even if it seems to have ended. A member
+      // that has ended removes no node, but a new process on its machine can.
       if (until <= now && !this.#witnesses.has(id)) this.#witnesses.set(id, since + times.patienceMs - times.noticeMs);
       earliest = Math.min(earliest, until);
     }
@@ -120,8 +132,9 @@ export class Confirmation {
   }
 
   /**
-   * Whether every possible accuser waits for this side as for a majority. A missing member counts even if it is joining,
-   * because the other side may have admitted it. A member without a promise is of a release that would not wait.
+   * Whether this node may go on for `electionMs` longer, because every possible accuser waits for this side as for a
+   * majority. A missing member counts as an accuser even if it is joining, because the other side may have admitted it.
+   * A member without a promise is of a release that would not wait.
    */
   #outlastsElection(record: ClusterRecord | undefined): boolean {
     const { side } = this.#context;

@@ -22,12 +22,27 @@ export interface DisputeContext {
 }
 
 /**
- * What a member writes into the record while members are missing. One node of a side accuses the missing ones, and later
- * removes them. An accused side replaces the accusation if it is the larger one, and objects otherwise.
+ * Decides what a member writes into the record while members are missing.
+ *
+ * In a partition each side misses the other, and only one side may stay. One node of a side, its *speaker*, accuses the
+ * missing members, and later removes them. An accused side replaces the accusation if it is the larger one. Otherwise
+ * it objects, which shows that its processes run. The record holds only one accusation and changes by compare-and-set,
+ * so two sides cannot remove each other.
+ *
+ * What has to stay true: a silent member is removed only after it has stopped its instances. `AccusationClock` times
+ * the accuser's wait, and `Confirmation` suspends the accused in time.
+ *
+ * The other rules of this folder cover the rest of a cluster's life. `Enrolment` lists new members, and
+ * `FormationHolder` keeps the lease that shows that a cluster runs. `Succession` lets a new process replace a cluster
+ * that has gone, after `Predecessors` has dialled its nodes. `SelfFencing` suspends a node that may have been replaced
+ * in that way.
  */
 export class Dispute {
   readonly #context: DisputeContext;
-  /** When this node has noticed each missing member. After a pause of this process, that is later than its absence. */
+  /**
+   * For each missing member, when this node noticed its absence. After a pause of this process, that is later than when
+   * the absence began.
+   */
   #missedAt = new Map<string, number>();
   #concernedSince = Infinity;
   #rollCall = { at: -Infinity, needsAck: false };
@@ -38,13 +53,21 @@ export class Dispute {
     this.#context = context;
   }
 
-  /** This node is accused. It may hear the others without being heard, so it checks which of them respond. */
+  /**
+   * Called when this node learns that it is accused. It may hear the other members without being heard, so it pings
+   * them all to see which of them respond.
+   */
   noteOwnAccusation(now: number): void {
     const { at, needsAck } = this.#rollCall;
     if (!needsAck || now > at + this.#context.times.graceMs) this.#callRoll(true, now);
   }
 
-  /** Has to be called regularly while members are missing, or the record has an accusation. @returns what to write */
+  /**
+   * Decides whether this member accuses, objects or removes members now. Has to be called regularly while members are
+   * missing, or the record has an accusation.
+   *
+   * @returns the revision to write. Undefined if there is nothing to write
+   */
   next(record: ClusterRecord, rank: number, now: number): ClusterRecord | undefined {
     const { accusations, side, times } = this.#context;
     const { accusation } = record;
@@ -62,10 +85,12 @@ export class Dispute {
         ? missing.size > 0
         : isSpeaker || standsAccused || accusations.isAbandoned || !this.#speaksForThisSide(accusation);
     this.#concernedSince = isConcerned ? Math.min(this.#concernedSince, now) : Infinity;
-    // With each pause that passes without an accusation, twice as many members try to speak.
+    // Wait for this node's turn to accuse, and only object until then. With each `RETRY_MS` that passes without an
+    // accusation, twice as many members try to write one.
     if (!isSpeaker && now < this.#concernedSince + RETRY_MS * Math.log2(1 + rank)) return this.#objection(record, now);
 
-    // A side that has just been cut off takes itself for the larger one until it has asked all members.
+    // Ping all members before this side accuses. A side that has just been cut off takes itself for the larger one
+    // until it has asked all members.
     const lastMissedAt = Math.max(...this.#missedAt.values());
     if (lastMissedAt > this.#rollCall.at + times.rollCallMs) this.#callRoll(standsAccused, now);
     const isCounted = now >= this.#rollCall.at + times.rollCallMs;
@@ -78,7 +103,10 @@ export class Dispute {
     return accusation === undefined && ids.length === 0 ? undefined : accusing(record, this.#speaker(), ids);
   }
 
-  /** A majority of an older release does not count, because it goes on no longer than other nodes. */
+  /**
+   * Whether most listed nodes are silent, so that they may be a majority that goes on for longer, and has to be waited
+   * for. A majority of an older release does not count, because it goes on no longer than other nodes.
+   */
   #missesMost({ members }: ClusterRecord): boolean {
     const { accusations, side } = this.#context;
     const listed = members.filter(({ id }) => !side.isGone(id));
@@ -104,7 +132,10 @@ export class Dispute {
     return isCounted && (accusations.isAbandoned || outweighs(side.weight, accusation));
   }
 
-  /** One node objects for all that it has just heard. */
+  /**
+   * Returns the revision in which this accused node objects, to show that it runs. It also objects for all accused
+   * nodes that it has just heard from. Undefined if this node is not accused, or has objected already.
+   */
   #objection(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { side } = this.#context;
     const { accusation } = record;
@@ -114,7 +145,10 @@ export class Dispute {
     return revised(record, { accusation: { ...accusation, objectors: Object.keys(accusation.accused).filter(runs) } });
   }
 
-  /** Keeps the own accusation up to date, and removes the members whose time is over. */
+  /**
+   * Returns the accuser's next revision, which repeats or updates its accusation, and removes the members whose time is
+   * over. Undefined if nothing is due.
+   */
   #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
     const { accusations, side } = this.#context;
     const { table, weight } = side;
@@ -147,12 +181,13 @@ export class Dispute {
       const dueAt = accusations.dueAt(suspect);
       if (accusations.isEnded(suspect)) return now >= dueAt;
       const node = table.get(id)?.node;
-      // The network may have healed, while the attempt to connect still waits for its timeout.
+      // Dial the accused again shortly before its removal. The network may have healed, while the earlier attempt to
+      // connect still waits for its timeout.
       if (node !== undefined && mayDial && now >= dueAt - RESPONSE_MS && now < dueAt) {
         this.#dialledAt = now;
         emit({ kind: "dial", to: node });
       }
-      // A member that has just been heard gets the time to refute its suspicion.
+      // Delay the removal of a member that has just been heard from, so that it has the time to refute its suspicion.
       const refutesUntil = Math.min(missing.lastContact(id) + RESPONSE_MS, dueAt + times.noticeMs);
       return now >= Math.max(dueAt, refutesUntil);
     });

@@ -21,13 +21,20 @@ export interface EnrolmentContext {
   readonly emit: Emit;
 }
 
-/** Keeps the list in the record equal to the membership. A member that does not keep the record leaves all to the leases. */
+/**
+ * Keeps the list of members in the record equal to the membership: adds nodes that join, and removes those that are
+ * gone. If a member does not keep the record, it writes that leases decide instead.
+ */
 export class Enrolment {
   readonly #context: EnrolmentContext;
-  /** Null for a member that does not keep the record. */
+  /**
+   * What each member has sent for its entry in the record, by its id. Null for a member that does not keep the record.
+   */
   readonly #entries = new Map<string, Pick<RecordedMember, "places" | "promise"> | null>();
   readonly #askedAt = new Map<string, number>();
-  /** The members that wait for the entry of this node. */
+  /**
+   * The members that have asked for this node's entry, so that they can list it in the record, and have not got it yet.
+   */
   readonly #askers = new Map<string, UniqueNode>();
 
   constructor(context: EnrolmentContext) {
@@ -39,7 +46,8 @@ export class Enrolment {
   get unmet(): UniqueNode[] {
     const { side, view } = this.#context;
     const { missing, selfId, table } = side;
-    // While a large cluster forms, all its connections would be opened at once.
+    // Require no connections of a node that is up, or while a large cluster forms: all connections of that cluster
+    // would be opened at once.
     if (side.isUp(selfId) || table.isFilling) return [];
     const isMet = (id: string) => missing.lastContact(id) > -Infinity || missing.hasEnded(id) || view.peers.isOpen(id);
     return [...table.members()].flatMap(({ node, status }) => (status === "up" && !isMet(node.id) ? node : []));
@@ -50,8 +58,9 @@ export class Enrolment {
   }
 
   /**
-   * Sends the entry of this node to the members that have asked for it. A node with a broken link stays out: otherwise it
-   * would fail calls again after each restart.
+   * Sends this node's entry to the members that have asked for it, so that they can admit this node. The node first has
+   * to connect to all members. A node with a broken link stays out, because it would otherwise fail calls again after
+   * each restart.
    *
    * @returns whether the node still has to connect to some members first
    */
@@ -77,7 +86,10 @@ export class Enrolment {
     this.#askers.delete(nodeId);
   }
 
-  /** How the record differs from the membership. */
+  /**
+   * How the record differs from the membership: the reachable members that it does not list, and the listed nodes that
+   * are gone.
+   */
   compare(record: ClusterRecord): { readonly unlisted: Member[]; readonly gone: string[] } {
     const { side } = this.#context;
     const listed = new Set(record.members.map(({ id }) => id));
@@ -85,7 +97,12 @@ export class Enrolment {
     return { unlisted, gone: [...listed].filter((id) => side.isGone(id)) };
   }
 
-  /** @returns what to write. Undefined while the new members have not introduced themselves */
+  /**
+   * Brings the record's list of members up to date, or lets leases decide if a new member does not keep the record.
+   *
+   * @returns the revision to write. Undefined if nothing can change yet, as while the new members have not sent their
+   *   entries
+   */
   next(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { gone, unlisted } = this.compare(record);
     const isCalm = record.accusation === undefined && this.#context.side.missing.size === 0;
@@ -100,8 +117,8 @@ export class Enrolment {
   }
 
   /**
-   * What a node writes when it has left, and no member is up that would remove it. The next process then waits for no node.
-   * Undefined if there is nothing to write.
+   * The revision with which this node removes itself from the record when it has left, and no member is up that would
+   * do so. The next process then waits for no node. Undefined if there is nothing to write.
    */
   recordAfterLeave(record: ClusterRecord): ClusterRecord | undefined {
     const { side } = this.#context;
@@ -111,7 +128,10 @@ export class Enrolment {
     return without(revised(record, { accusation: undefined }), this.compare(record).gone);
   }
 
-  /** A member of an older release lists this node without its promise. */
+  /**
+   * Whether the record lists this node without its promise, so that this node has to write its entry again. A member of
+   * an older release lists nodes in that way.
+   */
   lacksOwnPromise({ members }: ClusterRecord): boolean {
     return members.some(({ id, promise }) => id === this.#context.own.id && promise === undefined);
   }
@@ -120,7 +140,10 @@ export class Enrolment {
     return this.#entries.get(node.id) === null || this.#context.view.peers.isOlder(node.id);
   }
 
-  /** The entries of those members that have said that they keep the record. Asks the others. */
+  /**
+   * Returns the record entries of those members that have sent theirs, and so keep the record. Asks the members that
+   * have not responded yet.
+   */
   entriesOf(members: readonly Member[], now: number): RecordedMember[] {
     const { emit, view } = this.#context;
     return members.flatMap(({ node }) => {

@@ -3,8 +3,8 @@ import type { Emit, RecordView } from "../record-io.js";
 import { INTERRUPTION_MS } from "../record-times.js";
 
 /**
- * Keeps the lease of the formation while the record decides. The lease only tells new processes that a cluster runs. All
- * members take it under the name in the record, so none of them waits for its expiry.
+ * Keeps the lease of the formation while the record decides. The lease only tells new processes that a cluster runs.
+ * All members take it under the name in the record, so none of them waits for its expiry.
  */
 export class FormationHolder {
   readonly #lease: AcquiredLease;
@@ -21,24 +21,38 @@ export class FormationHolder {
     };
   }
 
-  /** This node asks for the lease for a while, even if it does not lead. */
+  /** Makes this node ask for the lease of the formation for a while, even if it is not the leader. */
   standIn(now: number): void {
     this.#standsInUntil = now + INTERRUPTION_MS;
   }
 
-  /** The registry is back. A request that was sent before may hang until its timeout, or be waiting for its backoff. */
+  /**
+   * Asks for the lease of the formation with a new request, because the registry is back. A request that was sent
+   * before may hang until its timeout, or be waiting for its backoff.
+   */
   askAfresh(now: number): void {
     if (now >= this.#standsInUntil && this.#lease.standing.state !== "held") this.#lease.want(false);
     this.standIn(now);
   }
 
-  /** @param isSure false if this node may have been removed. It would release the lease of the winner when it learns that */
+  /**
+   * Decides whether this member wants the lease of the formation: it keeps a lease that it holds, and asks for one if
+   * it leads or stands in for the leader.
+   *
+   * @param isSure false if this node may have been removed. It does not ask then, because it would release the lease of
+   *   the winning side when it learns of its removal
+   */
   keep(isLeader: boolean, isSure: boolean, now: number): void {
     this.#lateAcquisition = undefined;
     this.#lease.want(this.#lease.standing.state === "held" || (isSure && (isLeader || now < this.#standsInUntil)));
   }
 
-  /** For a node that has lost its cluster before it was admitted. @returns whether no other cluster holds the lease */
+  /**
+   * Tries to get the lease of the formation for a node that has lost its cluster before it was admitted, so that the
+   * node can found a new one. Only the leader tries.
+   *
+   * @returns whether no other cluster holds the lease
+   */
   acquire(isLeader: boolean, now: number): boolean {
     this.#lateAcquisition = isLeader ? (this.#lateAcquisition ?? new LateAcquisition(this.#lease)) : undefined;
     if (this.#lateAcquisition === undefined) this.#lease.want(false);

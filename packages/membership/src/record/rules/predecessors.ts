@@ -10,19 +10,25 @@ export interface PredecessorsContext {
   readonly emit: Emit;
 }
 
-/** A node that the record lists, and that this node has not joined. */
+/** A node that the record lists, and that this new process has not joined. The process may have to take its place. */
 export interface Predecessor {
   readonly member: RecordedMember;
-  /** Whether it has listened in this node's network namespace, so that nothing stands between the two. */
+  /**
+   * Whether the listed node has listened in this node's network namespace. No firewall or proxy stands between the two
+   * then, so a refused connection proves that the node has ended.
+   */
   readonly isNeighbour: boolean;
-  /** Undefined until a dial has ended. */
+  /** What the last dial has found at the address of the listed node. Undefined until a dial has ended. */
   presence: Presence | undefined;
   missingSince: number;
   dialledAt: number;
   isDialling: boolean;
 }
 
-/** Finds out what has become of the nodes that the record lists. A dial that reaches one of them joins it. */
+/**
+ * Lets a new process find out what has become of the nodes that the record lists, by dialling them. A dial that reaches
+ * one of them joins its cluster.
+ */
 export class Predecessors {
   readonly #context: PredecessorsContext;
   #all = new Map<string, Predecessor>();
@@ -33,7 +39,7 @@ export class Predecessors {
     this.#context = context;
   }
 
-  /** The nodes whose place this node is taking, or has just taken. */
+  /** The ids of the listed nodes whose place this node is taking, or has just taken. */
   ids(now: number): string[] {
     return now < this.#listedAt + INTERRUPTION_MS ? [...this.#all.keys()] : [];
   }
@@ -42,7 +48,7 @@ export class Predecessors {
     this.#all.clear();
   }
 
-  /** Brings the list up to date. */
+  /** Updates the predecessors from a record, and returns them: all listed nodes that this node does not reach. */
   list({ members }: ClusterRecord, now: number): Predecessor[] {
     const { own, side } = this.#context;
     const create = (member: RecordedMember): Predecessor => {
@@ -60,7 +66,8 @@ export class Predecessors {
     for (const each of this.#all.values()) {
       const { member } = each;
       const successor = side.table.livingAt(member)?.node;
-      // Two machines may advertise the same address by mistake, such as that of loopback.
+      // A listed node with this node's own address has been replaced only if it is a neighbour. Two machines may
+      // advertise the same address by mistake, such as that of loopback.
       if (addressKey(member) === addressKey(own)) each.presence = each.isNeighbour ? "replaced" : "silent";
       else if (side.isGone(member.id) || (successor && successor.id !== member.id)) each.presence = "replaced";
       else if (each.presence !== "replaced" && !each.isDialling && now >= each.dialledAt + POLL_MS) {
@@ -71,7 +78,10 @@ export class Predecessors {
     }
   }
 
-  /** Dials the listed nodes in turn. After an outage of the registry, discovery can take half a minute to list them. */
+  /**
+   * Dials the listed nodes one at a time, with growing pauses, to join their cluster without discovery. After an outage
+   * of the registry, discovery can take half a minute to list them.
+   */
   dialNext({ members }: ClusterRecord, now: number): void {
     const { emit, own } = this.#context;
     this.#turns ??= { count: 0, at: now };
@@ -83,7 +93,11 @@ export class Predecessors {
     emit({ kind: "dial", to: member });
   }
 
-  /** @returns whether {@link dialAll} has waited for the result */
+  /**
+   * Notes the result of a dial to a listed node.
+   *
+   * @returns whether {@link dialAll} has waited for the result
+   */
   dialled(nodeId: string, presence: Presence): boolean {
     const predecessor = this.#all.get(nodeId);
     if (!predecessor?.isDialling) return false;
@@ -98,17 +112,23 @@ export function runs({ presence }: Predecessor): boolean {
   return presence === "joined" || presence === "rejects";
 }
 
-/** A firewall or a proxy can make a running node look like this. */
+/**
+ * Whether a listed node seems to have ended, because its address refuses or closes connections. That is no proof: a
+ * firewall or a proxy can make a running node look the same.
+ */
 export function seemsEnded({ presence }: Predecessor): boolean {
   return presence === "refuses" || presence === "closes";
 }
 
-/** Whether the process has certainly ended: its port on this machine is free, or has a new process. */
+/** Whether a listed node has certainly ended: its port on this machine is free, or has a new process. */
 export function hasEnded({ isNeighbour, presence }: Predecessor): boolean {
   return isNeighbour && (presence === "refuses" || presence === "replaced");
 }
 
-/** Whether the node has had the chance to take this node in. It may have to ask its database first. */
+/**
+ * Whether a listed node has had the chance to let this node join, and has not done so. An open dial gets `RESPONSE_MS`,
+ * because the listed node may have to ask its database first.
+ */
 export function isTried({ dialledAt, isDialling, presence }: Predecessor, now: number): boolean {
   return presence === undefined ? isDialling && now >= dialledAt + RESPONSE_MS : presence !== "joined";
 }

@@ -13,15 +13,21 @@ export interface SelfFencingContext {
 }
 
 /**
- * Keeps the promise of a node that suspends itself without the registry. Such a node cannot tell an outage of the registry
- * from being cut off, and its platform may have replaced it. `one-instance.ts` says why the successor waits long enough.
+ * Suspends this node's instances when it has not read the record for a while, if the node has promised that (see
+ * `settings.withoutRegistry`). Such a node cannot tell an outage of the registry from being cut off, and its platform
+ * may have replaced it. `one-instance.ts` says why the successor waits long enough.
  */
 export class SelfFencing {
-  /** From when the node is suspended, as of the last {@link review}. */
+  /**
+   * From when this node is suspended unless it reads the record again, as of the last {@link review}. Infinite if the
+   * node does not suspend itself.
+   */
   until = Infinity;
-  /** Whether the node is suspended. */
+  /**
+   * Whether this node has suspended itself, because no read has renewed its permission, or it {@link lacksLease}.
+   */
   hasLapsed = false;
-  /** Whether it is the only node of its cluster, and is suspended until it holds the lease of the formation. */
+  /** Whether this node is the only node of its cluster, and is suspended until it holds the lease of the formation. */
   lacksLease = false;
   readonly #context: SelfFencingContext;
   #renewedAt = -Infinity;
@@ -31,15 +37,17 @@ export class SelfFencing {
   }
 
   /**
-   * Whether this node suspends itself without the registry. A member on another machine frees it only once the record lists
-   * that member: it may be the very process that has replaced this node.
+   * Whether this node has to suspend itself without the registry. With the setting `auto`, it has to while all members
+   * run on its machine. A member on another machine ends that only once the record lists the member, because it may be
+   * the very process that has replaced this node.
    */
   binds(record: ClusterRecord | undefined): boolean {
     const { own, side, view } = this.#context;
     const isListedAlone = record?.members.every((entry) => shareMachine(own, entry)) !== false;
     const entryOf = ({ node }: Member) => record?.members.find(({ id }) => id === node.id) ?? node;
-    // Another process of this machine may have removed the last other machine from the record. A process that has
-    // restarted there still counts while it responds, although it cannot be admitted without the registry.
+    // Check the membership as well as the record: another process of this machine may have removed the last other
+    // machine from the record. A process that has restarted on the other machine still counts while it responds,
+    // although it cannot be admitted without the registry.
     const isElsewhere = (member: Member) =>
       !shareMachine(own, entryOf(member)) && (counts(member) || side.has(member.node.id));
     const isOneMachine = ![...view.table.members()].some(isElsewhere);
@@ -51,14 +59,18 @@ export class SelfFencing {
   }
 
   /**
-   * Renews this node's permission to run, unless the record accuses it. A new node has that permission before it is
-   * listed, because a successor can accuse only a listed node.
+   * Renews this node's permission to run its instances after a read of the record, unless the record accuses it. A new
+   * node has that permission before it is listed, because a successor can accuse only a listed node.
    */
   note(record: ClusterRecord | undefined, foundAt: number): void {
     if (!isAccused(record, this.#context.own.id)) this.#renewedAt = Math.max(this.#renewedAt, foundAt);
   }
 
-  /** Computes {@link until}. @param applies whether this node is up, and the record decides */
+  /**
+   * Computes whether this node is suspended for lack of the registry, and from when ({@link until}).
+   *
+   * @param applies whether this node is up, and the record decides
+   */
   review(record: ClusterRecord | undefined, applies: boolean, now: number): void {
     const { own, view } = this.#context;
     const binds = applies && this.binds(record);

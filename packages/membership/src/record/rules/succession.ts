@@ -16,7 +16,10 @@ import {
   seemsEnded,
 } from "./predecessors.js";
 
-/** After the registry has returned, a cluster needs this long to reach it and to take its lease again. */
+/**
+ * After an outage of the registry, a running cluster needs this long to reach it and to take its lease again. A new
+ * process that relies on the cluster's promise does not take over before then.
+ */
 const RETURN_MS = INTERRUPTION_MS + RESPONSE_MS;
 
 export interface SuccessionContext extends PredecessorsContext {
@@ -26,8 +29,8 @@ export interface SuccessionContext extends PredecessorsContext {
 }
 
 /**
- * Lets a new process take the record from a cluster that has gone. The process accuses all listed nodes, and a cluster that
- * runs ends the accusation. But that cluster has to be reading the record, so the process needs one of these:
+ * Lets a new process take the record from a cluster that has gone. The process accuses all listed nodes, and a cluster
+ * that runs ends the accusation. But that cluster has to be reading the record, so the process needs one of these:
  *
  * - **Proof** that a listed node has ended. Any survivor misses that node, and follows the record.
  * - **A promise** of all listed nodes to read the record at rest.
@@ -36,17 +39,22 @@ export interface SuccessionContext extends PredecessorsContext {
  */
 export class Succession {
   readonly predecessors: Predecessors;
-  /** Whether this node has seen that the last member has left. */
+  /** Whether this node has seen the last member of the recorded cluster leave, so that the record lists no node. */
   hasSeenLastLeave = false;
   readonly #context: SuccessionContext;
-  /** The last revision that this node has seen. */
+  /**
+   * The last revision of the record that this node has seen. A change can show that the recorded cluster still runs.
+   */
   #revision: number | undefined;
   /** Since when this node has been outside the recorded cluster. */
   #outsideSince: number | undefined;
-  /** When this node has last seen that the cluster has written the record. */
+  /** When this node last saw that the recorded cluster has written the record, and so runs. */
   #aliveAt = -Infinity;
   #hasAccusedWithLease = false;
-  /** When the cluster was found alive although this node held the lease. */
+  /**
+   * When the recorded cluster was found to run although this node held the lease of the formation. This node then
+   * leaves the lease to that cluster for a while.
+   */
   #refutedAt: number | undefined;
   #dueAt = Infinity;
 
@@ -55,7 +63,10 @@ export class Succession {
     this.predecessors = new Predecessors(context);
   }
 
-  /** Must be called with each record that this node sees while it is outside the cluster. */
+  /**
+   * Looks for signs that the recorded cluster still runs, or that its last member has left. Must be called with each
+   * record that this node sees while it is outside the cluster.
+   */
   note(record: ClusterRecord | undefined, now: number): void {
     const hasChanged = this.#revision !== undefined && this.#revision !== record?.revision;
     this.#revision = record?.revision;
@@ -71,7 +82,7 @@ export class Succession {
     this.#hasAccusedWithLease = false;
   }
 
-  /** This node has reached the cluster, or has taken its place. */
+  /** Forgets the attempt to take over, because this node has reached the cluster, or has taken its place. */
   reset(): void {
     this.#revision = this.#outsideSince = this.#refutedAt = undefined;
     this.#aliveAt = -Infinity;
@@ -80,14 +91,17 @@ export class Succession {
   }
 
   /**
-   * Whether this node has to leave the lease of the formation to a cluster that has turned out to run. That takes the lease's
-   * time to live, because a cluster that is only forming first leaves a free lease to others, too.
+   * Whether this node has to leave the lease of the formation to a cluster that has turned out to run. It does so for
+   * the lease's whole time to live, because a cluster that is only forming first leaves a free lease to others, too.
    */
   yieldsLease(now: number): boolean {
     return this.#refutedAt !== undefined && now < this.#refutedAt + this.#context.view.formation.lease.ttlMs;
   }
 
-  /** What this node waits for, as a sentence. Undefined unless the listed nodes have made a promise. */
+  /**
+   * What this node waits for before it can join or replace the recorded cluster, as a sentence for the user. Undefined
+   * unless the listed nodes have made a promise.
+   */
   describe(record: ClusterRecord | undefined, now: number): string | undefined {
     const promise = promiseOf(record);
     if (record === undefined || promise === undefined || this.#outsideSince === undefined) return undefined;
@@ -107,8 +121,11 @@ export class Succession {
   }
 
   /**
+   * Takes the next step towards replacing the recorded cluster: dials its nodes, accuses them, and founds a new cluster
+   * when the wait is over.
+   *
    * @param leaseOwner the name under which this node holds the lease of the formation, if it may form a cluster by that
-   * @returns what to write
+   * @returns the revision to write. Undefined if there is nothing to write
    */
   next(record: ClusterRecord, leaseOwner: string | undefined, now: number): ClusterRecord | undefined {
     const { accusations, emit, own, view } = this.#context;
@@ -120,11 +137,13 @@ export class Succession {
     if (all.some(({ presence }) => presence === "joined")) return undefined;
 
     const promise = promiseOf(record);
-    // A cluster that has lost its database has lost the lease, too. It can still take this node in.
+    // Rely on a free lease only after each listed node has been tried. A cluster that has lost its database has lost
+    // the lease, too, and can still let this node join.
     const isLeaseFree = hasLease && all.every((each) => isTried(each, now) && (promise === undefined || !runs(each)));
     const byProof = this.#dueByProof(record, all);
     const byPromise = promise && this.#dueByPromise(record, all, promise, isLeaseFree);
-    // A refused process only has to know when to end, and an end that comes too early does no harm.
+    // A free lease alone is enough if the listed nodes have promised nothing, or have refused this process. A refused
+    // process only has to know when to end, and an end that comes too early does no harm.
     const isByLease = isLeaseFree && (promise === undefined || this.#isRefused);
     this.#dueAt = Math.min(byProof ?? Infinity, byPromise ?? Infinity);
     const ids = all.map(({ member }) => member.id);
@@ -142,25 +161,30 @@ export class Succession {
     }
     const isAccusing = isBySuccessor(accusation) && ids.every((id) => isAccused(record, id));
     this.#hasAccusedWithLease = isAccusing && hasLease;
-    // A node that is about to join does not disturb the cluster, and one that cannot join asks only now and then.
+    // Delay the accusation, so that a node that is about to join does not disturb the cluster. A node that cannot join
+    // a running cluster accuses it only now and then.
     const askAt = Math.max(this.#outsideSince + RESPONSE_MS, this.#aliveAt + (promise?.withinMs ?? Infinity));
     const asks = byProof !== undefined || (promise !== undefined && (hasLease || now >= askAt));
     return asks && !isAccusing ? accusing(record, { by: own.id, size: 0, oldest: 0, beatMs: 0 }, ids) : undefined;
   }
 
   /**
-   * Whether a cluster that ran has refused this process. A refusal alone does not show that: another program may have got
-   * the address of a listed node.
+   * Whether a cluster that ran has refused this process. A refusal alone does not show that: another program may have
+   * got the address of a listed node.
    */
   get #isRefused(): boolean {
     return this.#aliveAt > -Infinity && this.#context.view.wasRefused;
   }
 
-  /** When this node may replace the old cluster. Undefined unless a member has ended and none runs. */
+  /**
+   * When this node may replace the old cluster, given proof that one of its nodes has ended. Undefined without such
+   * proof, if a listed node runs, or if most listed nodes are silent.
+   */
   #dueByProof(record: ClusterRecord, all: readonly Predecessor[]): number | undefined {
     if (!all.some(hasEnded) || all.some(runs)) return undefined;
     const open = all.filter((each) => !hasEnded(each) && each.presence !== "replaced");
-    // A majority goes on without a confirmation if all that it misses have ended.
+    // The proof is not enough if most listed nodes are silent. They may be a majority, which goes on without a
+    // confirmation if all members that it misses have ended.
     if (2 * open.filter((each) => !seemsEnded(each)).length > record.members.length) return undefined;
     const dueAt = (each: Predecessor) => {
       const { member, missingSince } = each;
@@ -183,12 +207,16 @@ export class Succession {
     const stoppedAt = isFree
       ? replaceableAt(accusedAt, promise.withinMs, view.formation.lease.ttlMs)
       : replaceableAt(accusedAt, waitMs(promise));
-    // A cluster can lack its lease for a moment. It then ends the accusation after its next read.
+    // Wait at least `RESPONSE_MS` after the accusation, even with a free lease. A running cluster can lack its lease
+    // for a moment, and then ends the accusation after its next read.
     return Math.max(stoppedAt, accusedAt + RESPONSE_MS, health.worksSince + RETURN_MS);
   }
 }
 
-/** A cluster that goes on without the registry never stops. It only gets more time to reach the registry again. */
+/**
+ * How long a new process leaves its accusation standing before it replaces a cluster that has made this promise. A
+ * cluster that goes on without the registry never stops, so it only gets twice the time to reach the registry again.
+ */
 function waitMs({ suspends, withinMs }: ClusterPromise): number {
   return suspends ? withinMs : 2 * withinMs;
 }
