@@ -3,24 +3,29 @@ import { Queue } from "@rollcall/core/internal";
 import { afterFailure } from "../../kernel/index.js";
 
 /**
- * The pauses after a step has failed, in milliseconds. They are short, because no handler of the program has failed.
+ * The backoff after the first failure of a background step, in milliseconds. The pauses are short, because what has
+ * failed is work of Rollcall, and no handler of the program.
  */
 const FIRST_PAUSE_MS = 20;
+/** The longest backoff between two failed steps, unless the task sets its own limit. In milliseconds. */
 const LAST_PAUSE_MS = 5_000;
 
 export interface BackgroundTask {
-  /** Asked before each step. */
+  /** Whether the task has work left. The runner asks before each step, and ends the task if the result is false. */
   isDue(): boolean;
-  /** The time until the next step may begin, in milliseconds. */
+  /** How long the runner has to wait before it begins the task's next step, in milliseconds. */
   pauseMs?(): number;
-  /** The longest backoff, in milliseconds. */
+  /** The longest backoff between two failed steps of this task, in milliseconds. Default: `LAST_PAUSE_MS`. */
   readonly lastPauseMs?: number;
   step(): Promise<void>;
   /** Reports the error of a step. The step is tried again after a backoff. */
   failed(error: unknown): void;
 }
 
-/** Runs the work of one instance that no caller waits for, outside its mailbox, until the instance stops. */
+/**
+ * Runs the work of one actor instance that no caller waits for, such as writing pages or delivering sends. The work
+ * runs step by step outside the mailbox, and a failed step is repeated with a backoff until the instance stops.
+ */
 export class BackgroundTasks {
   readonly #gate: { readonly failure: unknown };
   readonly #clock: Clock;
@@ -30,7 +35,7 @@ export class BackgroundTasks {
   #waiting: Queue<() => void> | undefined;
   #steps = 0;
 
-  /** @param atOnce the number of steps that run at a time */
+  /** @param atOnce how many steps may run at the same time, over all tasks of this runner */
   constructor(gate: { readonly failure: unknown }, clock: Clock, stopped: AbortSignal, atOnce = 128) {
     this.#atOnce = atOnce;
     this.#gate = gate;
@@ -38,7 +43,10 @@ export class BackgroundTasks {
     this.#stopped = stopped;
   }
 
-  /** Does nothing while a background task of that name runs. The first step begins after the current task. */
+  /**
+   * Starts the background task that `create` returns, unless a task with this name is running already. The first step
+   * begins asynchronously, after the calling code has finished.
+   */
   start(name: string, create: () => BackgroundTask): void {
     if (this.#running.has(name)) return;
     this.#running.add(name);
@@ -53,7 +61,8 @@ export class BackgroundTasks {
         await this.#step(task);
         failures = 0;
       } catch (error) {
-        // Stop with the instance. The record has all that is left to do, and the next instance goes on.
+        // End the task if the instance has stopped. The record says what is left to do, so the next instance continues
+        // the work.
         if (this.#gate.failure !== undefined) break;
         task.failed(error);
         await this.#sleep(afterFailure(++failures, FIRST_PAUSE_MS, task.lastPauseMs ?? LAST_PAUSE_MS));

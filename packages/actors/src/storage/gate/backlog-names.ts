@@ -1,11 +1,11 @@
 /**
- * A *backlog* is a list of sends that wait for room in the record. Its address is a receiver, or all entities of a
- * type.
+ * The names of the lists that hold backlogs. A *backlog* is a list of sends that wait for room in the sender's record.
+ * Its *address* says whose sends it holds: those to one receiver, or those to all entities of a type.
  */
 
 /**
- * Begins the name of a backlog. The quote lets `rollcall store rename` of an older release see that it would miss a
- * receiver.
+ * The prefix that marks a list as a backlog of sends. The address follows in quotes, so that `rollcall store rename` of
+ * an older release notices that it would miss a receiver.
  */
 const PREFIX = '\uffffsends "';
 
@@ -14,8 +14,8 @@ export const isBacklog = (list: string): boolean => list.startsWith(PREFIX);
 export const addressOf = (backlog: string): string => backlog.slice(PREFIX.length, -1);
 
 /**
- * The address of all entities of the receiver's type, such as `$entity.cart.*`, which no key can produce. Undefined for
- * a singleton.
+ * Returns the address of the backlog that all entities of the receiver's type share, such as `$entity.cart.*`. No key
+ * can produce such a name. Undefined if the receiver is a singleton.
  */
 export function typeAddressOf(receiver: string): string | undefined {
   const kind = "$entity.";

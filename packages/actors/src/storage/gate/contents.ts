@@ -21,9 +21,9 @@ import type { TaskInProgress } from "./task-writes.js";
 
 export interface StoredValue {
   readonly stored: Stored;
-  /** Its size as JSON, with its name. */
+  /** What the value counts against `maxStorageBytes`: the bytes of its JSON and of its name. */
   readonly bytes: number;
-  /** Its JSON, until it is written for the first time. */
+  /** Caches the JSON of a new value for its first commit. Undefined afterwards, and for a value that was loaded. */
   json: string | undefined;
 }
 
@@ -40,25 +40,37 @@ export function storedValue(name: string, stored: Stored): StoredValue {
 }
 
 /**
- * The values and alarms of one actor. A change is first part of the *draft*, which can be undone. Sealing the draft
- * makes it part of the next write.
+ * The in-memory copy of one actor's record: its values, alarms, lists, receipts and sends.
+ *
+ * A change is first part of the *draft*, which can be undone if the method throws. *Sealing* the draft makes its
+ * changes final in memory, and part of the next write to the store. Sealed changes are not durable until the store has
+ * confirmed that write.
  */
 export class Contents {
-  /** Size of all values. */
+  /** The size of all values with their names, including the changes of the draft. `maxStorageBytes` limits it. */
   bytes = 0;
   /** Number of migrations that the values have been through. */
   migrations: number;
-  /** Whether the sealed changes are only those of migrations, which wait for the first write of the actor. */
+  /**
+   * Whether the only unwritten changes are the results of migrations. Such changes are kept out of the store until the
+   * actor itself writes, so that a release that has only read can be rolled back.
+   */
   isDeferred = false;
-  /** Undefined until the actor uses lists, receipts or sends. */
+  /** The lists, receipts and sends of the actor. Undefined until the actor uses any of them. */
   sections: Sections | undefined;
-  /** The attempts of a worker after a crash, until a run ends or lasts long enough. Changed outside the draft. */
+  /**
+   * For a worker: the attempts to run it since a crash, stored so that its backoff survives the next crash. Removed
+   * when a run ends or has lasted long enough. This field changes outside the draft.
+   */
   run: Attempts | undefined;
-  /** @internal The tasks that run, by the names of their alarms. Those alarms do not fire meanwhile. */
+  /**
+   * @internal The tasks whose `onTask` is running, by the names of the alarms under which they are stored. The alarm of
+   * a task does not fire while the task runs.
+   */
   declare runningTasks: Map<string, TaskInProgress> | undefined;
-  /** @internal Set while further tasks wait for a move. */
+  /** @internal Set while no further task of the actor may begin, because its shard is about to move. */
   declare holdsTasks: boolean | undefined;
-  /** @internal What queries read, until the sealed contents change. */
+  /** @internal Caches the copy of the sealed contents that queries read. Reset when the sealed contents change. */
   declare private view: ContentsView | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
@@ -66,12 +78,17 @@ export class Contents {
   #sealedBytes = 0;
   #areValuesChanged = false;
   #changedAlarms: Set<string> | undefined;
-  /** The attempts in the state of the record. Undefined while it has no state. */
+  /**
+   * The JSON of the attempts as the last write has stored it, to tell whether the next write has to replace the state.
+   * Undefined while the record has no state, and "unknown" after loading a state with attempts or tasks.
+   */
   #storedAttempts: string | undefined;
 
   /**
-   * @param migrations the number that the program has
-   * @param readable the highest number whose results the program reads
+   * Reads the contents from a record that was loaded from the store.
+   *
+   * @param migrations the number of migrations that this program has
+   * @param readable the highest number of migrations whose results this program can read
    * @throws Error if the state cannot be read, or a later program has written it
    */
   constructor({ alarms, state }: Omit<StoredRecord, "version">, migrations: number, readable = migrations) {
@@ -116,7 +133,7 @@ export class Contents {
     return Array.from(this.#alarms.sealed, ([name, { at }]) => ({ name, at }));
   }
 
-  /** The sealed alarm that fires first. */
+  /** The sealed alarm that fires first. Leaves out the alarms of tasks that are running, or that wait for a move. */
   get nextAlarm(): readonly [name: string, alarm: SetAlarm] | undefined {
     let next: [string, SetAlarm] | undefined;
     for (const entry of this.#alarms.sealed) {
@@ -126,17 +143,20 @@ export class Contents {
     return next;
   }
 
-  /** The memory that the sections take, roughly. */
+  /** About how many bytes of memory the actor's lists, receipts and sends take. */
   get sectionBytes(): number {
     return this.sections?.heldBytes ?? 0;
   }
 
-  /** Whether the record needs neither a state nor alarms. */
+  /** Whether the actor has nothing to store, neither a state nor alarms, so that its record can be removed. */
   get isBare(): boolean {
     return this.values.size + this.alarms.size === 0 && this.sections?.isEmpty !== false && this.run === undefined;
   }
 
-  /** Whether the sections have changes that no commit has taken. */
+  /**
+   * Whether an actor with lists, receipts or sends has changes to its state that no commit has taken yet. Background
+   * work can leave such changes for a later write, so a stop has to commit them.
+   */
   get hasAmendments(): boolean {
     return this.sections !== undefined && this.#areValuesChanged && !this.isDeferred;
   }
@@ -147,9 +167,9 @@ export class Contents {
   }
 
   /**
-   * Notes that the sections have changed outside the draft.
+   * Notes that the lists, receipts or sends have changed outside the draft, so that the next write includes the state.
    *
-   * @param isDue false if the change can wait for another write
+   * @param isDue false if the change needs no commit of its own, and can wait for another write
    */
   amended(isDue: boolean): void {
     this.view &&= undefined;
@@ -161,7 +181,7 @@ export class Contents {
     return this.#values.before !== undefined || this.#alarms.before !== undefined;
   }
 
-  /** @internal Whether the draft has changed an item. */
+  /** @internal Whether the uncommitted draft has changed this value, alarm, list or other part of the storage. */
   isDrafted([part, name]: Item): boolean {
     if (part === "storage") return this.hasDraft();
     if (part === "sends") return this.sections?.hasDraftedSend(name) === true;
@@ -178,24 +198,28 @@ export class Contents {
     this.#alarms.put(name, alarm);
   }
 
-  /** Begins a draft that changes nothing. Its write only checks the version of the record. */
+  /** Begins a draft that changes nothing, to force a write. That write only checks the version of the record. */
   touch(): void {
     this.#alarms.touch();
   }
 
-  /** Counts a migration as done, in the next write. */
+  /** Counts one more migration as done. The new count is stored with the next write. */
   migrated(): void {
     this.migrations++;
     this.#values.touch();
   }
 
-  /** @param done the number of migrations before the draft */
+  /**
+   * Undoes the changes of the migrations in the draft, after a migration has thrown.
+   *
+   * @param done the number of migrations that the values had been through before the draft
+   */
   undoMigrations(done: number): void {
     this.undo();
     this.migrations = done;
   }
 
-  /** Keeps the sealed changes back until the next draft is sealed. */
+  /** Keeps the sealed results of migrations out of the store until the next draft is sealed. */
   defer(): void {
     this.isDeferred = true;
   }
@@ -210,13 +234,16 @@ export class Contents {
   seal(): void {
     this.#sealChanges();
     this.#sealedBytes = this.bytes;
-    // Reset the number of migrations once the record is empty: what this program writes next has its own shape, and not
-    // the shape of a later program.
+    // Once the record is empty, reset its number of migrations to that of this program. A later program may have raised
+    // the number, but the values that this program writes next have this program's shape.
     if (this.migrations === this.#ownMigrations || this.sections?.listNames.length) return;
     if (this.values.size === 0 && this.alarms.size === 0) this.migrations = this.#ownMigrations;
   }
 
-  /** @internal Seals a change, and leaves the draft open. The change must touch no item of the draft. */
+  /**
+   * @internal Applies a change and seals it for the next write, while the draft of the running method stays open and
+   * can still be undone. The change must not touch any item that the draft has changed.
+   */
   sealBeside(change: () => void): void {
     const { bytes } = this;
     const restorers = [this.#values.setAside(), this.#alarms.setAside(), ...(this.sections?.setAside() ?? [])];
@@ -242,14 +269,17 @@ export class Contents {
     this.#alarms.seal();
   }
 
-  /** About what the next write will cost, with the draft. */
+  /** An estimate of the database's work for the next write, including the draft. See `costOf` for the unit. */
   get nextCost(): number {
     const alarms = (this.#changedAlarms?.size ?? 0) + (this.#alarms.before?.size ?? 0);
     const hasState = this.#areValuesChanged || this.#values.before !== undefined || this.sections?.hasDraft;
     return costOf(hasState ? this.bytes + (this.sections?.bytes ?? 0) : 0, alarms);
   }
 
-  /** @internal Copies only the maps, because their entries are replaced and never changed. */
+  /**
+   * @internal Returns a snapshot of the contents without the draft, for queries to read. Copying the maps is enough,
+   * because their entries are replaced and never changed.
+   */
   sealedView(): ContentsView {
     this.view ??= {
       values: copyOf(this.#values.sealed),
@@ -259,13 +289,16 @@ export class Contents {
     return this.view;
   }
 
-  /** The sealed contents in the form of a record. */
+  /** Returns the sealed contents as the state and alarms of a record, as a load from the store would return them. */
   toRecord(): Omit<StoredRecord, "version"> {
     const alarms = Array.from(this.#alarms.sealed, ([name, { nextAt }]) => ({ name, at: nextAt }));
     return { state: this.#state(this.#attempts()), alarms: [...alarms, ...(this.sections?.storedAlarms ?? [])] };
   }
 
-  /** Returns a function that tells whether a state has the values that are sealed now. */
+  /**
+   * Returns a function that tells whether a stored state has exactly the values that are sealed now. It helps to find
+   * out whether a write with an unknown outcome was applied.
+   */
   rememberValues(): (state: string | null) => boolean {
     const known = [...this.#values.sealed];
     return (state) => {
@@ -276,7 +309,10 @@ export class Contents {
     };
   }
 
-  /** What was sealed since the last call. */
+  /**
+   * Returns the state and the alarms that the next write has to store: all that was sealed since the previous call of
+   * this method. `state` is undefined if the state is unchanged.
+   */
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
     if (this.isDeferred || !(this.#areValuesChanged || this.#changedAlarms)) return { state: undefined, alarms: [] };
     if (this.#areValuesChanged) this.sections?.writer?.beforeWrite();
@@ -292,8 +328,8 @@ export class Contents {
   }
 
   /**
-   * The attempts of the alarms and of the worker, as JSON for the state. Undefined if the record needs no state. With
-   * alarms alone, a state still has to say which migrations have run.
+   * Formats the attempts of the alarms and of the worker as JSON fields of the state. Returns undefined if the record
+   * needs no state at all. A record with only alarms does need one, to say which migrations have run.
    */
   #attempts(): string | undefined {
     const { sealed } = this.#alarms;

@@ -1,18 +1,21 @@
 /** One shared empty map, because most actors have either no alarms or no values, and an empty map takes 184 bytes. */
 const NONE: ReadonlyMap<string, never> = new Map<string, never>();
 
-/** A map whose latest changes can be undone. */
+/**
+ * A map whose latest changes, the *draft*, can be undone. `seal` makes the changes of the draft final. An actor's
+ * values, alarms and lists are kept in such maps, so that a method that throws leaves no trace.
+ */
 export class DraftMap<Value> {
   #now: Map<string, Value> | undefined;
-  /** What the draft has replaced. Undefined without a draft. */
+  /** The undo log: the previous value of each name that the draft has changed. Undefined without a draft. */
   before: Map<string, Value | undefined> | undefined;
 
-  /** With the changes of the draft. */
+  /** The present entries of the map, including the changes of the draft. */
   get now(): ReadonlyMap<string, Value> {
     return this.#now ?? NONE;
   }
 
-  /** Changes the map outside the draft. */
+  /** Sets or deletes an entry without noting it in the draft, so `undo` does not take this change back. */
   load(name: string, value: Value | undefined): void {
     this.#now ??= new Map();
     putInto(this.#now, name, value);
@@ -33,13 +36,20 @@ export class DraftMap<Value> {
     this.before = undefined;
   }
 
-  /** @internal Whether the draft has changed a member. Without a name: whether it has added or deleted one. */
+  /**
+   * @internal Whether the draft has changed the entry with this name. Without a name: whether the draft has added or
+   * deleted any entry, and so has changed the set of names.
+   */
   isDrafted(name: string | undefined): boolean {
     if (name !== undefined) return this.before?.has(name) === true;
     return [...(this.before ?? [])].some(([each, value]) => (value !== undefined) !== this.now.has(each));
   }
 
-  /** Hides the draft, so that other changes can be sealed. @returns a function that brings it back */
+  /**
+   * Hides the draft for a moment, so that other changes can be sealed without sealing the draft.
+   *
+   * @returns a function that brings the draft back
+   */
   setAside(): () => void {
     const { before } = this;
     this.before = undefined;
@@ -48,7 +58,7 @@ export class DraftMap<Value> {
     };
   }
 
-  /** Without the changes of the draft. */
+  /** The entries of the map as they would be if the draft were undone. */
   get sealed(): ReadonlyMap<string, Value> {
     if (this.before === undefined) return this.now;
     const sealed = new Map(this.now);
@@ -60,7 +70,10 @@ export class DraftMap<Value> {
     return (this.before?.has(name) ? this.before : this.now).get(name);
   }
 
-  /** Changes the sealed value, and also what the draft has made of it. So the change stays if the draft is undone. */
+  /**
+   * Applies a change both to the sealed value of an entry and to its value in the draft. So the change stays, whether
+   * the draft is sealed or undone.
+   */
   amend(name: string, change: (value: Value | undefined) => Value | undefined): void {
     if (this.before?.has(name)) this.before.set(name, change(this.before.get(name)));
     this.load(name, change(this.now.get(name)));

@@ -1,4 +1,7 @@
-/** The head of a list as JSON. Each commit writes the entries of the head again, so they stay JSON in memory, too. */
+/**
+ * Converts the head of a list (the part that is in the actor's record) to and from JSON. Each commit writes the entries
+ * of the head again, so they stay JSON in memory, too.
+ */
 import type { Stored } from "../../kernel/index.js";
 import type { Entries, ListHead, Replacement, StoredHead } from "./section-forms.js";
 

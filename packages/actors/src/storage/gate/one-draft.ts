@@ -1,10 +1,11 @@
 /**
  * The three rules by which methods, tasks, timers, streams and queries share the storage of one instance. The *draft*
- * holds the writes of the running method. Other work *touches* the draft if it reads or writes one of the draft's values,
- * lists or alarms, sends to one of its receivers, or calls `clear()`.
+ * holds the writes of the running method, which are undone if the method throws. Other work *touches* the draft if it
+ * reads or writes one of the draft's values, lists or alarms, sends to one of its receivers, or calls `clear()`.
  *
- * 1. A draft belongs to its method. While it is untouched, other writes, a task's `flush()` and the end of a task commit
- *    beside it. Any other `flush()`, a call and a publish commit it early. Once it is touched, each outside write does.
+ * 1. A draft belongs to its method. While the draft is untouched, other writes, a task's `flush()` and the end of a
+ *    task commit beside it. Any other `flush()`, a call and a publish commit the draft early. Once the draft is
+ *    touched, each write of other work commits it early, too.
  * 2. A touched draft is undone only with its instance, because its values may be in any field or closure by then. The
  *    instance is *tainted*: it commits what was sealed before, takes nothing new from the program, and stops.
  * 3. A read is final. A query sees what all finished methods have written, and its response waits for their commit
@@ -30,7 +31,7 @@ const WARNINGS = {
     "a timer or listener of a stopped actor still calls or publishes, which is refused. End it in onStop, or begin a shared timer outside actors",
 };
 
-/** See `OutputGate`. */
+/** What `OneDraft` needs of the `OutputGate` that owns it. The members are described there. */
 interface DraftGate {
   readonly name: string;
   readonly contents: Contents;
@@ -53,18 +54,26 @@ interface DraftGate {
 
 /** Decides which writes of one instance join the draft, and when the draft is sealed or undone. */
 export class OneDraft {
-  /** The call that has written the draft. */
+  /** The call or hook whose writes are in the current draft. */
   author: Turn | undefined;
-  /** The number of writes so far. */
+  /** Counts the writes of the instance, so that the gate can tell whether a hook has written anything. */
   changes = 0;
-  /** What other work has touched first. This field and the next ones are only declared, so that most actors lack them. */
+  /**
+   * The first item of the draft that other work, such as a task or a timer, has read or written. While this is set,
+   * undoing the draft restarts the instance. This field and the next ones are only declared, so that most actors do not
+   * pay memory for them.
+   */
   declare touched: Item | undefined;
+  /** Set once the instance is tainted, and has to restart: see rule 2 at the top of this file. */
   declare taint: Taint | undefined;
-  /** Undefined until the first task begins. */
+  /** Keeps tasks from writing after `storage.clear()` has stopped them. Undefined until the first task begins. */
   declare clears: Clears | undefined;
-  /** Settles when the draft is sealed or undone. Undefined unless a stream waits for that. */
+  /** Lets streams wait for the draft: resolves when it is sealed, and rejects if it is lost. Created on demand. */
   declare private end: PromiseWithResolvers<void> | undefined;
-  /** Whether the log says already that code of this instance reads or writes after its end. */
+  /**
+   * Whether a warning has been logged that code of this instance still reads or writes after the instance has stopped.
+   * A further warning about its refused calls is then left out.
+   */
   declare isLateCodeLogged: boolean | undefined;
   readonly #gate: DraftGate;
 
@@ -72,19 +81,25 @@ export class OneDraft {
     this.#gate = gate;
   }
 
-  /** Undefined if this actor has not started the running code. */
+  /**
+   * Returns the call, hook, task or timer of this instance to which the running code belongs, by its asynchronous
+   * context. Undefined if this instance has not started the running code.
+   */
   work(): Turn | undefined {
     const scope = outputScope();
     return scope instanceof Turn && scope.gate === this.#gate ? scope : undefined;
   }
 
-  /** Undefined unless the running code belongs to a call or a hook in progress. */
+  /** Returns the call or hook to which the running code belongs. Undefined if there is none, or it has ended. */
   call(): Turn | undefined {
     const work = this.work();
     return work?.isOver === false ? work : undefined;
   }
 
-  /** The running code reads an item, or is about to write it. */
+  /**
+   * Notes that the running code reads an item, or is about to write it. If the draft of another running call has
+   * changed that item, a call seals the draft, and other work marks the draft as touched.
+   */
   touch(item: Item): void {
     const gate = this.#gate;
     if (!gate.contents.hasDraft() && !gate.isCommitting && !gate.isDropped && this.taint === undefined) return;
@@ -95,15 +110,18 @@ export class OneDraft {
     else this.touched ??= item;
   }
 
-  /** See `OutputGate.write`. */
+  /**
+   * Applies a write of the program. A write of a call or hook joins the draft. A write of other work is sealed at once,
+   * beside the draft if that is untouched. See `OutputGate.write`.
+   */
   write(change: () => void): void {
     const [gate, work] = [this.#gate, this.work()];
     const call = work?.isOver === false ? work : undefined;
     if (work !== undefined) work.usedPeriod = gate.period;
     if (work?.access !== undefined && !this.#admits(work, work.access)) return;
     if (this.taint !== undefined) {
-      // Write a draft that is never sealed. An error would end the process in a timer, and a loop that waits for its own
-      // write has to end.
+      // A tainted instance accepts the write into a draft that is never sealed. Throwing would end the process if a
+      // timer writes, and ignoring the write would hang a loop that waits to see its own write.
       if (gate.hasEnded) {
         this.isLateCodeLogged = true;
         gate.warn(WARNINGS.restarted);
@@ -111,8 +129,9 @@ export class OneDraft {
       change();
       return;
     }
-    // Ignore a write outside a call once the instance is dropped. An error in a timer would end the process before
-    // `onStop` can cancel the timer, and nothing can learn of this write.
+    // Ignore a write outside a call once the instance is dropped. Throwing in a timer would end the process before
+    // `onStop` can cancel the timer. Ignoring is safe, because a dropped instance sends nothing that could tell of the
+    // write.
     if (gate.isDropped && call === undefined) return;
     if (gate.failure !== undefined) throw gate.failure;
     this.changes++;
@@ -127,7 +146,10 @@ export class OneDraft {
     if (call === undefined) gate.sealDraft();
   }
 
-  /** Stores the attempts or the end of an alarm beside the draft, whatever code is running. No error undoes that. */
+  /**
+   * Stores Rollcall's own change to an alarm: its attempts, or its deletion if `alarm` is undefined. The change is
+   * sealed beside the draft, whatever code is running, so it stays even if the running method throws.
+   */
   storeAlarm(name: string, alarm: SetAlarm | undefined): void {
     const gate = this.#gate;
     if (gate.isDropped) return;
@@ -136,19 +158,25 @@ export class OneDraft {
     gate.sealBeside(() => gate.contents.putAlarm(name, alarm));
   }
 
-  /** The running code clears the storage. */
+  /** Notes that the running code calls `storage.clear()`, after which the other running tasks may not write. */
   clearing(): void {
     this.clears?.cleared(this.work());
   }
 
-  /** Gives a call a draft, so that its next output commits it although it has written nothing. */
+  /**
+   * Opens an empty draft for a call that must take effect only once. The call's next output then causes a commit, which
+   * stores that the call has begun, although the call has written nothing.
+   */
   mark(call: Turn): void {
     if (this.#gate.failure !== undefined) return;
     this.#openFor(call);
     this.#gate.contents.touch();
   }
 
-  /** `storage.flush()`. */
+  /**
+   * Implements `storage.flush()`: resolves when the writes so far are durable. Even without writes, the store has to
+   * confirm the version of the record. A task's flush leaves the untouched draft of a running method open.
+   */
   confirm(): Promise<void> {
     const [gate, work] = [this.#gate, this.work()];
     const failure = this.taint?.failure ?? work?.ignoredWrite;
@@ -160,8 +188,9 @@ export class OneDraft {
   }
 
   /**
-   * Like `OutputGate.flush`, but leaves it to a running call when its draft commits. Rejects if that call throws, because
-   * the output may tell of the writes that are undone.
+   * Waits until the writes so far are durable, for a value of a stream. Unlike `OutputGate.flush`, it does not commit
+   * the draft of a running call early, but waits for that draft. Rejects if the call throws, because the value may tell
+   * of the writes that are undone.
    */
   flushAfterCall(): Promise<void> {
     if (this.#gate.failure !== undefined || !this.#isRunning()) return this.#gate.flush();
@@ -179,13 +208,18 @@ export class OneDraft {
     const why = `${titleOf(gate.name)} has thrown an error, so its writes were undone and what followed them was not sent.`;
     gate.refuseDrafted(() => new Refusal("NOT_CONFIRMED", why));
     this.ended(this.end && new Refusal("NOT_CONFIRMED", `${why} Open the stream again.`));
-    // An actor without a store keeps running, because its fields are its only state.
+    // If other work has read the undone writes, the instance has to restart. But an actor without a store keeps
+    // running, because its fields are its only state.
     if (touched === undefined || gate.queue === undefined || this.taint !== undefined) return;
     gate.warn(WARNINGS.tainted, describeItem(touched));
     this.#taint(call, `a method has thrown after other code had read its change of ${describeItem(touched)}`);
   }
 
-  /** The draft is sealed. @param failure set if it is lost instead */
+  /**
+   * Notes that the current draft has ended, and wakes the streams that wait for it.
+   *
+   * @param failure undefined if the draft was sealed. Otherwise the draft is lost, and the streams get this error
+   */
   ended(failure?: Refusal): void {
     this.touched &&= undefined;
     this.clears?.sealed();
@@ -194,7 +228,10 @@ export class OneDraft {
     this.end &&= undefined;
   }
 
-  /** Logs that code of the stopped instance may not send. Such code rarely looks at the rejection. */
+  /**
+   * Logs that a call or a publish of a stopped instance was refused. The timer or listener that has made it rarely
+   * looks at the rejection, so the mistake would go unnoticed.
+   */
   refusedAfterEnd(): void {
     if (this.isLateCodeLogged !== true) this.#gate.warn(WARNINGS.outlived);
   }
@@ -210,16 +247,21 @@ export class OneDraft {
     this.#gate.restart();
   }
 
-  /** Whether a write of a task counts. @throws ActorError `NOT_CONFIRMED` if the task was given up */
+  /**
+   * Whether a task's write may be applied. False if the storage was cleared after the task's run began.
+   *
+   * @throws ActorError `NOT_CONFIRMED` if the node has stopped waiting for the run, because the run ignored its signal
+   */
   #admits(work: Turn, access: RunAccess): boolean {
     const { hasEnded, name } = this.#gate;
     if (access.isGivenUp && !hasEnded)
       throw new Refusal("NOT_CONFIRMED", `A task of ${titleOf(name)} has ignored its signal, and can no longer write.`);
     if (this.clears?.admits(access, name) !== false) return true;
     this.#gate.warn(WARNINGS.cleared, describeItem(["storage"]));
-    // Restart if a timer or a listener of the run has failed a call. It would go on failing calls for ever.
+    // Restart the instance if an ignored write from a timer or a listener of the task has made a call fail. Such a
+    // callback would otherwise go on failing calls for ever.
     if (work.running !== "task" && this.clears.hasFailedCall) {
-      // Taint first, so that the author of the draft fails too.
+      // Taint the instance before undoing the draft, so that the call that has written the draft fails too.
       this.#taint(work, "a timer or listener of a task writes after the storage was cleared");
       this.undo(this.author);
     }

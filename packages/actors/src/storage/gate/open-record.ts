@@ -2,25 +2,31 @@ import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import type { Writer } from "../io/writer.js";
 import type { Permit } from "../session/permit.js";
 
-/** Where the writes of a record go. */
+/** The queue through which an instance commits the writes of its record: to a store, or to memory. */
 export interface Commits {
   readonly name: string;
-  /** The error of the last request, until one succeeds. */
+  /** Why the last request to the store has failed. Undefined again once a request succeeds. */
   readonly problem: string | undefined;
-  /** @internal Whether that error says that the store takes no writes. */
+  /** @internal Whether the store's last error says that it is read-only, as with a full disk. */
   readonly isReadOnly?: boolean;
-  /** The writer is asked for its write when the next commit begins. */
+  /** Schedules a commit for the writer. The queue asks the writer for its write only when the commit begins. */
   write(writer: Writer): void;
-  /** Changes the number of outputs that wait. */
+  /** Adds to the count of responses and messages that wait for this store. A negative number subtracts. */
   countWaiting(outputs: number): void;
 }
 
-/** A record as its only writer has loaded it. */
+/**
+ * An actor's record after a fencing load, with what its only writer needs: the permit to act on the record, and the
+ * queue for its commits.
+ */
 export interface OpenRecord extends StoredRecord {
   readonly id: RecordId;
   readonly shard: number;
   readonly permit: Permit;
   readonly commits: Commits;
-  /** @internal Set if the state and the alarms of this version have to be read again. */
+  /**
+   * @internal Set if only the version of the record is known. `state` and `alarms` are then placeholders, and have to
+   * be read from the store again before an instance starts from this record.
+   */
   readonly isUnread?: boolean;
 }

@@ -22,11 +22,16 @@ interface WriteInFlight {
   readonly hasAlarms: boolean;
   readonly guard: RecordGuard | undefined;
   readonly state: RecordWrite["state"];
-  /** Set if the write leaves the state unchanged. */
+  /**
+   * Tells whether a stored state has the values that the instance had when this write was taken. Set only if the write
+   * leaves the state unchanged. It helps to find out whether a write with an unknown outcome was applied.
+   */
   readonly knowsState: ((state: string | null) => boolean) | undefined;
 }
 
 /**
+ * Where an instance is in its life. Only a `running` instance accepts writes and outputs.
+ *
  * - `closing`: the last hook has run, and its writes are being committed.
  * - `dropped`: the instance may differ from its record, and has been told to stop.
  * - `ended`: the instance has stopped.
@@ -34,16 +39,39 @@ interface WriteInFlight {
 type Phase = "running" | "closing" | "dropped" | "ended";
 
 /**
- * Commits the writes of one instance. Holds all that leaves the instance, in order, until the writes before it are
- * durable and the permit is valid. Its {@link OneDraft} decides which writes are ready for a commit.
+ * Commits the writes of one actor instance, and holds back its *outputs* (responses, calls, messages and values of
+ * streams) until those writes are durable.
+ *
+ * The problem: a method writes to memory and goes on at once, but the commit comes later and can fail. If a response
+ * left before the commit, the caller could act on a write that the store never gets. Making each method await the store
+ * would be safe, but slow.
+ *
+ * The idea: methods never wait, and their outputs wait instead. The next call can begin meanwhile, and all that is
+ * written during one commit shares the next commit. A write passes through three stages:
+ *
+ *     draft            seal    sealed              commit    durable
+ *     can be undone   ----->   final in memory    ------->   its outputs may leave
+ *
+ * What has to stay true:
+ *
+ * 1. An output leaves only when all writes before it are durable, and while the permit is valid, so that no other node
+ *    can have loaded the record (see `session/one-writer.ts`).
+ * 2. At most one write of the instance is in flight, and outputs leave in order. Only an output that does not depend on
+ *    the draft, such as the response of a query, can pass the outputs that wait for the draft.
+ * 3. If a write fails or the permit is lost, all waiting outputs fail, and the instance is *dropped*: it is told to
+ *    stop, because its memory may differ from the record.
+ *
+ * {@link OneDraft} decides which writes are ready for a commit. `Contents` keeps the values and alarms, and `Sections`
+ * the lists, receipts and sends. Background work *amends* the sections: it changes them beside the draft. A `Turn`
+ * stands for one call, and brings its outputs to the gate.
  */
 export abstract class OutputGate implements PermitWaiter, Writer {
   abstract readonly name: string;
-  /** Undefined without a store. */
+  /** The queue of requests to the actor's store. Undefined if the actor's type has no store. */
   readonly queue: StoreQueue | undefined;
   /**
-   * Caches that nothing waits for a commit. Calls that only read then skip the contents, which are rarely in the
-   * processor's cache.
+   * Caches that no write is unconfirmed and no output waits. Calls that only read can then pass `isOpen` without
+   * looking at the contents, which are rarely in the processor's cache.
    */
   #isKnownOpen = false;
   protected readonly permit: Permit;
@@ -51,35 +79,52 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly shard: number;
   readonly contents: Contents;
   readonly draft: OneDraft = new OneDraft(this);
-  /** Rises whenever all writes are confirmed. So the writes that an instance loses are all of its last period. */
+  /**
+   * Counts the moments at which all writes of the instance were confirmed. If the instance loses writes, they are all
+   * from its last period, so only code that has used the storage in that period can know of them.
+   */
   period = 0;
-  /** @internal Whether a write waits because the store takes none. Only declared, so that most actors have no such field. */
+  /**
+   * @internal Whether a write of this instance waits because the store is read-only. New calls wait meanwhile. The
+   * field is only declared, so that most actors do not pay memory for it.
+   */
   declare protected isRefused: boolean | undefined;
   /** @internal Whether the instance has ended with a write that was not confirmed. */
   declare hasLostWrite: boolean | undefined;
-  /** @internal Set from the start of a task until the writes of the last task are confirmed. */
+  /**
+   * @internal Lets the writes of tasks wait longer for an unavailable store than those of calls. Set from the start of
+   * a task until the writes of the last task are confirmed.
+   */
   declare protected patience: TaskPatience | undefined;
   readonly #commits: Commits;
   #phase: Phase = "running";
   #version: number;
-  /** Set while the record is missing, and no write that creates it has been taken. */
+  /**
+   * Fences the creation of the record: the store creates it only while this other record, the lock of the shard, has
+   * the given version. Set while the record is missing, and no write that creates it has been taken.
+   */
   #guard: RecordGuard | undefined;
   /** Whether the record in the store has neither a state nor alarms. */
   #isStoredEmpty: boolean;
-  /** The errors for an instance that was dropped, and for one that has stopped in good order. */
+  /** The error that writes and outputs get after the instance was dropped. Undefined unless it was dropped. */
   #dropped: Refusal | undefined;
+  /** The error that writes and outputs get after the instance has stopped in good order. Created on demand. */
   #stopped: Refusal | undefined;
-  /** What has to follow the write in flight. */
+  /** What the next commit has to do, after any write in flight: nothing, write the record, or remove it. */
   #due: "nothing" | "write" | "removal" = "nothing";
   /**
-   * What waits for the next write. The last `#drafted` outputs follow writes of the draft, and fail if it is undone.
+   * The outputs that wait for the next write to be confirmed. The last `#drafted` of them follow writes of the draft,
+   * and fail if the draft is undone.
    */
   readonly #next: Output[] = [];
   #drafted = 0;
   #inFlight: WriteInFlight | undefined;
-  /** What the store has, from the first write during an outage until a write is sent. */
+  /**
+   * A copy of the record as the store has it, from which the next instance can start without the store if this one is
+   * dropped. Kept from the first write during an outage until a write is sent.
+   */
   #confirmed: OpenRecord | undefined;
-  /** What waits only for the permit. */
+  /** The outputs whose writes are durable, and that wait only for the permit to be valid. */
   #durable: Output[] | undefined;
 
   constructor(record: OpenRecord, contents: Contents, queue: StoreQueue | undefined) {
@@ -94,19 +139,22 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#isStoredEmpty = isEmpty(record);
   }
 
-  /** A write that has changed alarms is durable. */
+  /** Called when the store has confirmed a write that changes alarms, so that their timers can be updated. */
   protected abstract alarmsChanged(): void;
   /** Stops the instance, because it may differ from its record. */
   protected abstract drop(): void;
-  /** A draft that has changed the sections is sealed. */
+  /** Called after sealing a draft that has changed lists or sends, so that their background work can start. */
   protected abstract sectionsChanged(): void;
-  /** Stops the instance in good order, because it is tainted. */
+  /** Stops a tainted instance in good order, so that the next instance loads the record. See `one-draft.ts`. */
   abstract restart(): void;
   abstract warn(message: string, item?: string): void;
-  /** Calls `run` unless the record shows that the call was handled. */
+  /**
+   * Handles a call that must take effect only once: a call with an idempotency key, or a send. Calls `run` unless the
+   * record shows that the call was handled before.
+   */
   abstract handleOnce(turn: Turn, once: Once, method: string, run: () => unknown): unknown;
 
-  /** Why the instance can neither write nor send any more. */
+  /** The error that says why the instance can neither write nor send any more. Undefined while it is running. */
   get failure(): Refusal | undefined {
     if (this.#phase === "running") return undefined;
     if (this.#dropped !== undefined) return this.#dropped;
@@ -133,7 +181,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return this.#isStoredEmpty && this.#mayCommit() && this.permit.state() === "valid";
   }
 
-  /** Set if the writes that have failed were refused or never sent. The next instance can start from this record. */
+  /**
+   * The record from which the next instance can start without a fencing load, after this instance was dropped. Set only
+   * if the failed writes were refused or never sent, so that the record in the store is certainly unchanged.
+   */
   get confirmed(): OpenRecord | undefined {
     return this.#dropped && this.#confirmed;
   }
@@ -142,7 +193,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return !this.#mayCommit();
   }
 
-  /** @internal */
+  /** @internal Whether a write of this instance has been taken for a commit, and has no outcome yet. */
   get isWriting(): boolean {
     return this.#inFlight !== undefined;
   }
@@ -155,12 +206,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return this.#inFlight?.knowsState?.(state) === true;
   }
 
-  /** Number of outputs that wait. */
+  /** The number of responses and other outputs of this instance that the gate holds back. */
   get waiting(): number {
     return this.#next.length + (this.#inFlight?.outputs.length ?? 0) + (this.#durable?.length ?? 0);
   }
 
-  /** Whether all that the actor has written is durable, nothing waits, and its state is the current one. */
+  /**
+   * Whether an output may leave at once: all that the actor has written is durable, no earlier output waits, and the
+   * permit is valid.
+   */
   isOpen(): boolean {
     if (!this.#isKnownOpen) {
       const isClean = this.#phase === "running" && !this.#hasUnconfirmed();
@@ -179,13 +233,16 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.draft.write(change);
   }
 
-  /** The draft is about to change. */
+  /** Called before a change to the draft. From now on, outputs have to check for unconfirmed writes again. */
   openDraft(isOfCall: boolean): void {
     if (this.#commits.problem !== undefined && isOfCall) this.#rememberRecord();
     this.#isKnownOpen = false;
   }
 
-  /** Seals the draft, so that it can no longer be undone. A tainted instance discards the draft instead. */
+  /**
+   * Seals the draft, so that it can no longer be undone, and schedules its commit. A tainted instance (see
+   * `one-draft.ts`) discards the draft instead.
+   */
   sealDraft(): void {
     if (this.draft.taint !== undefined) this.contents.undo();
     if (!this.contents.hasDraft()) return;
@@ -195,7 +252,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#commitSoon("write");
   }
 
-  /** Seals a change, and leaves the draft open. */
+  /** Applies a change and schedules its commit, while the draft of the running method stays open. */
   sealBeside(change: () => void): void {
     this.contents.sealBeside(change);
     if (this.contents.sections !== undefined) this.sectionsChanged();
@@ -203,7 +260,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Changes the sections beside the draft, which stays open. So a background task never commits half of a call.
+   * Applies an *amendment*: a change that Rollcall itself makes to the lists, receipts or sends. The change is sealed
+   * at once, and the draft stays open, so a background task never commits half of a call.
    *
    * @param isDue false if the change can wait for another write, or for the end of the instance
    * @throws the {@link failure}
@@ -216,23 +274,32 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     if (isDue) this.#commitSoon("write");
   }
 
-  /** Resolves when what is sealed now is durable, and the permit is valid. Leaves the draft open. */
+  /**
+   * Resolves when the writes that are sealed now are durable, and the permit is valid. Unlike {@link flush}, it does
+   * not commit the draft of a running method.
+   */
   durable(): Promise<void> {
     return this.#waitAsOutput((output) => this.#placeAfterSealed(output));
   }
 
-  /** @internal Whether a sealed write is not confirmed, or its outputs still wait. */
+  /** @internal Whether a sealed write is not confirmed yet, or outputs of a confirmed write wait for the permit. */
   get isCommitting(): boolean {
     return this.#due !== "nothing" || this.#inFlight !== undefined || this.#durable !== undefined;
   }
 
-  /** @internal Like {@link durable}, while {@link isCommitting}. */
+  /**
+   * @internal Holds an output until what is sealed now is durable and the permit is valid, like {@link durable} but
+   * without a promise. For use while {@link isCommitting} is true.
+   */
   afterCommit(output: Output): void {
     this.#commits.countWaiting(1);
     this.#placeAfterSealed(output);
   }
 
-  /** Resolves at a moment at which no later instance can have loaded the record. */
+  /**
+   * Resolves at a moment at which the permit is valid, so that no later instance can have loaded the record. Does not
+   * wait for any commit.
+   */
   owned(): Promise<void> {
     return this.#waitAsOutput((output) => this.#release([output]));
   }
@@ -242,7 +309,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.draft.undo(turn);
   }
 
-  /** Fails the outputs that have followed the writes of a draft that is undone. */
+  /** Fails the waiting outputs that a call has made after writing to its draft, when that draft is undone. */
   refuseDrafted(failure: () => Refusal): void {
     const undone = this.#next.splice(this.#next.length - this.#drafted);
     this.#drafted = 0;
@@ -252,8 +319,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   /**
    * Holds an output until the writes before it are durable and the permit is valid.
    *
-   * @param turn the call that goes on. Its draft is sealed late, so that its writes up to the next `await` stay
-   *   together
+   * @param turn the call that makes the output, if that call is still running. Its draft is sealed only when the commit
+   *   begins, so that its writes up to the next `await` commit together
    */
   hold(output: Output, turn?: Turn): void {
     const isDrafted = turn?.isOver === false && turn === this.draft.author && this.contents.hasDraft();
@@ -277,16 +344,20 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     return new Promise((release, refuse) => this.hold({ release, refuse }, this.draft.call()));
   }
 
-  /** Like {@link flush}, but the store confirms the record also if nothing was written. */
+  /**
+   * Implements `storage.flush()`. Like {@link flush}, it resolves when the writes so far are durable. But even if
+   * nothing was written, the store has to confirm that no other instance has loaded the record.
+   */
   confirm(): Promise<void> {
     return this.draft.confirm();
   }
 
   /**
-   * Runs a task, a worker or the callback of a timer, outside any call.
+   * Runs code of the actor that belongs to no call: a task, a worker or the callback of a timer. What the code sends
+   * waits at this gate like the outputs of a call.
    *
    * @param setBy the work that has set the timer
-   * @param access of the task, or of the task that has set the timer
+   * @param access the right to write of the task that runs, or of the task that has set the timer
    */
   runTimer(callback: () => unknown, setBy?: OutputScope, access?: RunAccess): void {
     const turn = Object.assign(new Turn(this, undefined), { access });
@@ -297,19 +368,22 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     };
     if (result instanceof Promise) result.then(ended, ended);
     else ended();
-    // Ignore a failure that has been logged, so that it does not end the process. Throw all other errors, including
-    // that of a write after an ordinary stop, which has not been logged.
+    // Swallow the gate's own failure if it has been logged already, so that it does not end the process. Throw all
+    // other errors, including the error of a write after an ordinary stop, which has not been logged.
     disown(result, (error) => {
       if (error !== this.failure || (this.#dropped === undefined && !turn.isStale)) throw error;
     });
   }
 
-  /** Marks the current turn as stale, so that it sends nothing more: it has read the storage of a stopped actor. */
+  /**
+   * Notes that the running code has read the storage after the actor stopped. What it has read may be out of date, so
+   * its turn is marked as stale, and sends nothing more.
+   */
   readAfterEnd(): void {
     this.draft.work()?.readAfterEnd();
   }
 
-  /** Runs a hook like a call. */
+  /** Runs a lifecycle hook like a call: its writes are undone if it throws, and its result waits for them. */
   run<Result>(hook: () => Result): Promise<Awaited<Result>> {
     return new Promise((succeed, fail) => {
       const turn = new Turn(this, { succeed: succeed as CallEnd["succeed"], fail });
@@ -325,12 +399,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#commitSoon("write");
   }
 
-  /** Runs the last hook. Resolves when an empty record is removed. Rejects if the hook throws, or its writes fail. */
+  /**
+   * Runs the last hook of an instance that stops in good order, and commits what is left. If the actor stores nothing
+   * any more, its record is removed before the promise resolves. Rejects if the hook throws, or its writes fail.
+   */
   async finish(hook: () => unknown): Promise<void> {
     const { contents, draft } = this;
     const { changes } = draft;
-    // Ignore a failed commit unless the hook has written. A failed commit has been logged, and the callers that waited
-    // for it were told. The hook has no caller.
+    // Ignore a failed commit unless the hook itself has written. The failure has been logged, and the callers that
+    // waited for the commit have got the error. The hook has no caller that needs to know.
     const unlessTold = (error: unknown) =>
       error === this.failure || error === draft.taint?.failure ? undefined : Promise.reject(error);
     await this.run(hook).catch((error) => (draft.changes > changes ? Promise.reject(error) : unlessTold(error)));
@@ -345,7 +422,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     await flushed.catch(unlessTold);
   }
 
-  /** Fails all that waits. Nothing is written afterwards. */
+  /** Closes the gate for good when the instance has stopped: all waiting outputs fail, and nothing more is written. */
   end(): void {
     this.#close("ended");
   }
@@ -366,7 +443,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0, guard: this.#guard, state, knowsState };
     this.#confirmed = undefined;
     const guard = this.#guard;
-    // Drop the guard once a write creates the record. Checking the state is enough: a record with alarms has one.
+    // Forget the guard once a write creates the record. Checking the state is enough, because a record with alarms
+    // always has a state.
     if (typeof state === "string") this.#guard = undefined;
     return {
       collection: id.collection,
@@ -397,7 +475,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const { permit } = this;
     const outputs = this.#durable;
     if (outputs === undefined) return;
-    // What an output causes at once, such as a listener's message, joins the list and keeps the order.
+    // Releasing an output can create another output at once, such as a listener's message. The new output joins the end
+    // of this list, so the order is kept.
     while (outputs.length > 0 && permit.state() === "valid") {
       for (const output of outputs.splice(0)) {
         this.#commits.countWaiting(-1);
@@ -421,12 +500,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
   }
 
-  /** @internal */
+  /** @internal Called when the store is read-only. If a write of this instance is pending, new calls wait. */
   refused(): void {
     if (this.#due !== "nothing" || this.#inFlight !== undefined) this.isRefused = true;
   }
 
-  /** @internal */
+  /**
+   * @internal Called before `notWritten` if the store has certainly applied nothing since the last confirmed write.
+   * Remembers the version of the record, so that the next instance can start without a fencing load.
+   */
   unchanged(): void {
     if (!this.#mayCommit()) return;
     this.#confirmed ??= { ...this.#recordWith({ state: null, alarms: [] }), isUnread: !this.#isStoredEmpty };
@@ -524,11 +606,14 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 }
 
-/** What writes need of a gate. A migration has one without a store. */
+/**
+ * The part of an `OutputGate` that `this.context.storage` needs in order to write. Migrations get a stand-in without a
+ * store, so that an unfinished migration cannot be committed.
+ */
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
   Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">> & {
-    /** @internal */
+    /** @internal Decides which writes join the draft. The stand-in for migrations has none. */
     readonly draft?: OneDraft;
-    /** @internal */
+    /** @internal Whether a sealed write is not confirmed yet, or its outputs still wait. */
     readonly isCommitting?: boolean;
   };

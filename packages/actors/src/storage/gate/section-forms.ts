@@ -1,39 +1,59 @@
 /**
- * What a state of format 2 or 3 has besides values; see docs/reference/stored-form.md. All of it is replaced, never
- * changed.
+ * The types of the *sections* of a stored state, and the checks of their form. Sections are what a state of format 2 or
+ * 3 has besides values: lists, receipts and sends. See docs/reference/stored-form.md. These objects are immutable: a
+ * change replaces the object.
  */
 import type { Attempts, CallContext, Stored } from "../../kernel/index.js";
 
-/** The part of a list that is in the actor's record. */
+/**
+ * The part of a list that is in the actor's record: its positions and its newest entries. Older entries are in *pages*,
+ * which are records of their own.
+ */
 export interface ListHead {
-  /** Begins the keys of the list's pages. A list that is deleted and begun again gets another one. */
+  /**
+   * A unique id of this list, with which the keys of its pages begin. A list that is deleted and begun again gets a new
+   * id, so old and new pages never mix.
+   */
   readonly generation: string;
-  /** The positions of the first entry, of the first entry that is in the record, and of the next entry. */
+  /** The position of the first entry that the list still has. Trimming raises it. */
   readonly start: number;
+  /** The position of the first entry that is in the record. Earlier entries are in pages. */
   readonly paged: number;
+  /** The position that the next appended entry will get. */
   readonly end: number;
-  /** The pages from `firstPage` and before `nextPage` are durable. The first one has the position `swept` or later. */
+  /** The number of the list's first page. The pages from this one up to `nextPage`, exclusive, are durable. */
   readonly firstPage: number;
+  /** The number that the next page will get when it is written. */
   readonly nextPage: number;
+  /** The position up to which the pages of trimmed entries have been found. `firstPage` begins here or later. */
   readonly swept: number;
-  /** The entries of the next pages. Their boundaries are committed first, so each owner writes the same bytes. */
+  /**
+   * The entries that wait in the record to be written as pages, one element for each page. The boundaries of a page are
+   * committed before the page is written, so each owner of the actor writes the same bytes.
+   */
   readonly full: readonly Entries[];
   readonly tail: Entries;
   readonly tailBytes: number;
-  /** Entries that count in place of those in the pages, until the pages have them. The latest last. */
+  /**
+   * The entries that `replaceEntry` has changed, and whose pages have not been rewritten yet. Readers use them in place
+   * of the entries in the pages. The latest replacement comes last.
+   */
   readonly replaced?: Replacements | undefined;
-  /** The fields that a later release has added, as JSON without braces. */
+  /**
+   * The fields of the stored head that a later release has added, as JSON without braces. They are written back
+   * unchanged.
+   */
   readonly unknownFields: string;
 }
 
-/** Consecutive entries of a list. */
+/** Consecutive entries of a list, kept as JSON because each commit writes them again. */
 export interface Entries {
   readonly length: number;
-  /** The JSON of each entry, separated by commas. */
+  /** The JSON of the list entries, separated by commas and without the brackets of an array. */
   readonly json: string;
 }
 
-/** A {@link ListHead} as the state has it. */
+/** The head of a list as it appears in the JSON of the stored state. {@link ListHead} is its form in memory. */
 export interface StoredHead extends Omit<ListHead, "full" | "replaced" | "tail" | "unknownFields"> {
   readonly replaced?: readonly Replacement[] | undefined;
   readonly full: readonly (readonly Stored[])[];
@@ -42,20 +62,26 @@ export interface StoredHead extends Omit<ListHead, "full" | "replaced" | "tail" 
 
 export type Replacement = readonly [position: number, entry: Stored];
 
-/** The first `length` entries of a log. Successive heads share the log, so that one more replacement copies nothing. */
+/**
+ * The replaced entries of one list head, which are the first `length` elements of `log`. Successive versions of the
+ * head share the array, so that one more replacement copies nothing.
+ */
 export interface Replacements {
   readonly log: Replacement[];
   readonly length: number;
 }
 
-/** The pages from `from` and before `to`. */
+/** Consecutive pages of one list, by their numbers: `from` is included, and `to` is not. */
 export interface PageRange {
   readonly generation: string;
   readonly from: number;
   readonly to: number;
 }
 
-/** Receipts that expire together: the times of the first and the last one, and the ends of their two lists. */
+/**
+ * A group of receipts of idempotency keys that expire together. `since` and `lastAt` are the times of its first and
+ * last receipt. `receipts` and `results` are the positions at which the group ends in the lists of those names.
+ */
 export interface Period {
   readonly since: number;
   readonly lastAt: number;
@@ -69,18 +95,24 @@ export interface Send {
   readonly at: number;
   readonly context?: CallContext;
   /**
-   * The attempts of its delivery, or of its compensation once it is rejected. `timedOutAt` is an instance of the
-   * receiver.
+   * The retry state of the send: the attempts to deliver it, or to run `onSendFailed` once it is rejected. `timedOutAt`
+   * is no time, but the id of the receiver's instance that has not responded in time.
    */
   readonly attempts?: (Attempts & { readonly timedOutAt?: string | undefined }) | undefined;
 }
 
-/** An entry of a backlog. In the backlog of a type, `key` is the end of the receiver's name. */
+/**
+ * A send that waits in a backlog for room in the record. In the backlog that all entities of a type share, `key` says
+ * which entity gets the send: it is the end of the receiver's name.
+ */
 export interface WaitingSend extends Send {
   readonly key?: string;
 }
 
-/** The sends to one receiver. The first of the queue has the number `done + 1`. */
+/**
+ * The pending sends from one actor to one receiver, in order. Sends are numbered, so that the receiver can drop
+ * repetitions. `done` sends have ended, so the first send of the queue has the number `done + 1`.
+ */
 export interface Channel {
   readonly id: string;
   readonly done: number;
@@ -90,17 +122,23 @@ export interface Channel {
 export interface Rejection {
   readonly error: Stored;
   readonly isPartial: boolean;
-  /** Set if the method has committed early, even without writes: it may have called another actor. */
+  /**
+   * Set if the receiver's method has committed early before it failed, so the send may have had an effect. That holds
+   * even without writes, because the method may have called another actor.
+   */
   readonly hasCommitted?: true;
 }
 
 export interface RejectedSend extends Send, Rejection {
   readonly to: string;
-  /** Set once `onSendFailed` has committed writes for it. */
+  /** Set once `onSendFailed` has committed writes for this send. The hook is then not called a second time. */
   readonly isBegun?: true;
 }
 
-/** What a receiver knows of a channel: the number of its last send, and the rejections that the sender may not know. */
+/**
+ * What a receiver stores about one sender's channel, so that it can respond to a repeated send without running it: the
+ * number of the last send that it has handled, and the rejections that the sender may not have got yet.
+ */
 export interface Cursor {
   readonly last: number;
   readonly rejected: Readonly<Record<number, Rejection>>;
@@ -131,7 +169,7 @@ const replaced: Check = (value = []) => listOf(fields({ 0: whole }))(value);
 const isHead = fields({ generation: text, replaced, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
 const isComplete = ({ end, full, paged, tail }: StoredHead) => paged + full.flat().length + tail.length === end;
 
-/** By section, whether a member has its form. */
+/** For each section of a stored state, the check that tells a well-formed member from a damaged one. */
 export const FORMS = {
   lists: (value) => isHead(value) && isComplete(value as StoredHead),
   dead: fields({ generation: text, from: whole, to: whole }),

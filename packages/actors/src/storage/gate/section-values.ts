@@ -10,14 +10,14 @@ import {
   type WireContext,
 } from "../../kernel/index.js";
 
-/** What the lists, receipts and sends of one type share. */
+/** The settings and services that the lists, receipts and sends of all actors of one type use. */
 export interface SharedRules {
   readonly clock: Clock;
   readonly wire: WireContext;
   readonly maxDepth: number;
   readonly maxBytes: number;
   newId(): string;
-  /** Counts the refusal, too. */
+  /** Creates the `TOO_LARGE` error for an actor that exceeds a limit, and counts the refusal in the metrics. */
   tooLarge(actor: string, message: string): Refusal;
 }
 
@@ -32,7 +32,12 @@ export function sized(stored: Stored): Sized {
   return { stored, json, bytes: Buffer.byteLength(json) + 1 };
 }
 
-/** @param what such as `the result of pay` @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
+/**
+ * Converts a list entry, a result or the arguments of a send to the stored form, and checks the size.
+ *
+ * @param what names the value in an error message, such as `the result of pay`
+ * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`
+ */
 export function encode(rules: SharedRules, actor: string, what: string, value: unknown): Sized {
   let encoded: Sized;
   try {
@@ -48,7 +53,7 @@ export function encode(rules: SharedRules, actor: string, what: string, value: u
   throw badInput(rules.tooLarge(actor, `cannot store ${what}: ${why}`));
 }
 
-/** @throws ActorError `UNDECODABLE` */
+/** Converts a stored value back to what the program gave to `encode`. @throws ActorError `UNDECODABLE` */
 export function decode({ wire }: SharedRules, actor: string, what: string, stored: Stored): unknown {
   try {
     return fromStored(wire, stored);

@@ -14,15 +14,15 @@ import {
 } from "./section-forms.js";
 import { SECTIONS_FORMAT, type StoredState } from "./stored-state.js";
 
-/** U+FFFF is no character. It begins the names of the lists and the alarm that belong to Rollcall. */
+/** The prefix of the names of Rollcall's own lists and alarms. U+FFFF is no character, so real names lack it. */
 export const RESERVED = "\uffff";
 /** The alarm that starts an actor that has sends to deliver, pages to delete or receipts to forget. */
 export const BACKGROUND_ALARM: string = `${RESERVED}upkeep`;
 export const RECEIPTS = `${RESERVED}receipts`;
 
 /**
- * A name as JSON, with its U+FFFF escaped. A single U+FFFF would make V8 keep the state, and each request that contains
- * it, with two bytes for each character.
+ * Formats a name as JSON, and escapes the U+FFFF with which Rollcall's own names begin. A single U+FFFF would make V8
+ * keep the state, and each request that contains the state, with two bytes for each character.
  */
 function formatName(name: string): string {
   if (name === RECEIPTS) return '"\\uffffreceipts"';
@@ -32,14 +32,17 @@ function formatName(name: string): string {
 
 type UsedSection = Pick<Section<unknown>, "before" | "bytes" | "format" | "seal" | "sealed" | "setAside" | "undo">;
 
-/** One member of a state. Its size is measured with each commit, and estimated between two. */
+/**
+ * One section of an actor's stored state, such as `lists` or `sends`: a map with a draft, which also knows its size as
+ * JSON. The size is measured with each commit, and estimated between two commits.
+ */
 class Section<Value> extends DraftMap<Value> {
   readonly #name: keyof typeof FORMS;
   #toJoin: UsedSection[] | undefined;
   #sealedBytes = 0;
   #draftBytes = 0;
 
-  /** @param used the list that the section joins with its first change */
+  /** @param used the actor's sections that are in use. This section adds itself with its first change */
   constructor(name: keyof typeof FORMS, used: UsedSection[]) {
     super();
     this.#toJoin = used;
@@ -95,7 +98,7 @@ class Section<Value> extends DraftMap<Value> {
     this.format();
   }
 
-  /** The sealed members as JSON, after a comma. Empty if there are none. */
+  /** Formats the sealed members as a field of the state's JSON, after a comma. Empty if there are no members. */
   format(): string {
     const { sealed } = this;
     this.#sealedBytes = 0;
@@ -116,7 +119,10 @@ class Section<Value> extends DraftMap<Value> {
   }
 }
 
-/** Caches the JSON of heads without entries. The heads of an index are in each commit, and rarely change. */
+/**
+ * Caches the JSON of the list heads that have no entries in the record. The heads of the index of receipts are such
+ * heads: each commit writes them, and they rarely change.
+ */
 const formatted = new WeakMap<ListHead, string>();
 
 class ListSection extends Section<ListHead> {
@@ -132,38 +138,45 @@ class ListSection extends Section<ListHead> {
   }
 }
 
-/** Whether a trim may have left pages without a live entry. */
+/** Whether a trim may have left pages whose entries are all trimmed. A *sweep* finds and deletes such pages. */
 export const needsSweep = ({ firstPage, full, nextPage, start, swept }: ListHead): boolean =>
   start > swept && firstPage < nextPage + full.length;
 
 /**
- * The lists, receipts and sends in the record of one actor. Calls change them in the draft, and background tasks amend
- * them.
+ * The lists, receipts and sends in the record of one actor, which are called its *sections*. Calls change them in the
+ * draft, which can be undone. Background tasks *amend* them: their changes are sealed at once.
  */
 export class Sections {
-  /** The sections in use. Each call goes through them several times, and most actors use only one or two. */
+  /**
+   * The sections that this actor has used. Sealing, undoing and formatting loop over these only, because each call does
+   * that several times, and most actors use only one or two sections.
+   */
   readonly #used: UsedSection[] = [];
   readonly lists = new ListSection("lists", this.#used);
-  /** Pages that have to be deleted. */
+  /** The ranges of pages that no list needs any more, and that still have to be deleted from the store. */
   readonly dead = new Section<PageRange>("dead", this.#used);
-  /** The oldest first. */
+  /** The groups of receipts that expire together, the oldest group first. */
   readonly periods = new Section<Period>("periods", this.#used);
-  /** By the name of the receiver. */
+  /** The channels with the sends that have to be delivered, by the name of the receiver. */
   readonly sends = new Section<Channel>("sends", this.#used);
-  /** Sends that wait for `onSendFailed`. */
+  /** The sends that their receivers have rejected, and that wait for the sender's `onSendFailed`. */
   readonly rejected = new Section<RejectedSend>("rejected", this.#used);
-  /** By channel, the receivers that have to be told that the channel has ended. */
+  /** The receivers that still have to be told that a channel has ended, by the id of that channel. */
   readonly closing = new Section<string>("closing", this.#used);
-  /** By channel. */
+  /** How far this actor, as a receiver, has handled the sends of each open channel. By the id of the channel. */
   readonly received = new Section<Cursor>("received", this.#used);
-  /** The memory that the index of the receipts takes. */
+  /** The bytes of memory that the index of the receipts takes. They count towards the size of the instance. */
   indexBytes = 0;
-  /** Can amend the sections at the last moment before a commit takes them. */
+  /** A hook that runs just before a commit takes the sections, and can still amend them for that commit. */
   writer: { beforeWrite(): void } | undefined;
   #wakeAt: number | undefined;
   #storedAt: number | undefined;
 
-  /** Undefined for a state without sections. @throws Error if they are damaged */
+  /**
+   * Reads the sections of a loaded record. Undefined if it has neither sections nor their background alarm.
+   *
+   * @throws Error if the sections are damaged
+   */
   static of(state: StoredState, alarms: readonly StoredAlarm[] = []): Sections | undefined {
     const at = alarms.find(({ name }) => name === BACKGROUND_ALARM)?.at;
     if ((state.format ?? 0) < SECTIONS_FORMAT && at === undefined) return undefined;
@@ -173,7 +186,7 @@ export class Sections {
     return sections;
   }
 
-  /** Without the draft. */
+  /** Whether the actor has no lists, receipts or sends to store. The changes of the draft do not count. */
   get isEmpty(): boolean {
     return this.#used.every(({ sealed }) => sealed.size === 0);
   }
@@ -195,12 +208,12 @@ export class Sections {
     return end - start;
   }
 
-  /** The lists of the program. */
+  /** The names of the lists that the program has created, without Rollcall's own lists. */
   get listNames(): string[] {
     return [...this.lists.now.keys()].filter((name) => !name.startsWith(RESERVED));
   }
 
-  /** The addresses of the sealed backlogs. */
+  /** The addresses (a receiver, or a type of entities) for which a sealed backlog of sends exists. */
   get backlogs(): string[] {
     return [...this.lists.sealed.keys()].filter(isBacklog).map(addressOf);
   }
@@ -221,8 +234,8 @@ export class Sections {
   }
 
   /**
-   * When the background tasks are due, in milliseconds since 1970. Undefined if the sections have no work, and the
-   * store has no alarm for them.
+   * When the background alarm has to wake the actor to deliver sends, delete pages or forget receipts. In milliseconds
+   * since 1970. Undefined if the sections have no work, and the store has no such alarm.
    */
   get alarmAt(): number | undefined {
     return this.#hasWork() ? (this.#wakeAt ?? 0) : this.#storedAt === undefined ? undefined : this.#wakeAt;
@@ -232,12 +245,19 @@ export class Sections {
     return this.#storedAt === undefined ? [] : [{ name: BACKGROUND_ALARM, at: this.#storedAt }];
   }
 
-  /** Brings the alarm forward to `at`. Never postpones the alarm, so that most commits leave it unchanged. */
+  /**
+   * Makes the background alarm fire at `at` or earlier. Never postpones the alarm, so that most commits leave it
+   * unchanged.
+   */
   wakeBy(at: number): void {
     this.#wakeAt = Math.min(this.#wakeAt ?? Infinity, Math.ceil(at));
   }
 
-  /** @param at Infinity if nothing is left to do */
+  /**
+   * Sets the next time of the background alarm after it has fired. Unlike `wakeBy`, this can postpone the alarm.
+   *
+   * @param at Infinity if nothing is left to do
+   */
   wakeAgain(at: number): void {
     this.#wakeAt = at === Infinity ? undefined : Math.ceil(at);
   }
@@ -250,12 +270,15 @@ export class Sections {
     for (const section of this.#used) section.undo();
   }
 
-  /** @internal See `DraftMap.setAside`. */
+  /**
+   * @internal Hides the draft of each section, so that other changes can be sealed. Returns the functions that bring
+   * the drafts back. See `DraftMap.setAside`.
+   */
   setAside(): (() => void)[] {
     return this.#used.map((section) => section.setAside());
   }
 
-  /** @internal Whether the draft has a send to this receiver. Without one: to any receiver. */
+  /** @internal Whether the draft has a send to the receiver `to`, or to any receiver if `to` is undefined. */
   hasDraftedSend(to: string | undefined): boolean {
     if (to !== undefined) return this.sends.isDrafted(to);
     return this.sends.before !== undefined || [...(this.lists.before?.keys() ?? [])].some(isBacklog);
@@ -265,7 +288,7 @@ export class Sections {
     return this.#used.reduce((json, section) => json + section.format(), "");
   }
 
-  /** The change of the alarm for the next write. */
+  /** Returns how the next write has to set or delete the background alarm. Empty if the alarm is unchanged. */
   takeAlarms(): RecordWrite["alarms"] {
     const [before, at] = [this.#storedAt, this.#hasWork() ? this.alarmAt : undefined];
     this.#storedAt = at;

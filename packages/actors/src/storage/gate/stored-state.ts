@@ -1,15 +1,22 @@
-/** The state of an actor as a string; see docs/reference/stored-form.md. */
+/** Parses and formats the JSON string in which a record holds an actor's state. See docs/reference/stored-form.md. */
 import type { StoredAlarm } from "@rollcall/core/store";
 import type { CallContext, Stored } from "../../kernel/index.js";
 
 const FORMAT = 1;
 /**
- * Only for states with lists, receipts or sends, which earlier releases would drop. They refuse this format instead.
+ * The format number of a state with lists, receipts or sends. Releases without these features would drop them, and
+ * refuse this number instead. Other states keep format 1, so those releases can still read them.
  */
 export const SECTIONS_FORMAT = 2;
-/** Only for states with a backlog of sends, which the nodes of format 2 would overtake and never deliver. */
+/**
+ * The format number of a state with a backlog of sends. Nodes that know only format 2 refuse it, because they would let
+ * new sends overtake the backlog, and never deliver the backlog.
+ */
 const BACKLOG_FORMAT = 3;
-/** Only for states with a task, which earlier releases would pass to `onAlarm` and delete. */
+/**
+ * The format number of a state with a task. Releases without tasks refuse it, because they would pass the task to
+ * `onAlarm` and delete it.
+ */
 const TASK_FORMAT = 4;
 const HAS_TASKS = ',"hasTasks":true';
 const TASK_PREFIX = "\ufffftask:";
@@ -20,21 +27,27 @@ export const alarmOfTask = (task: string): string => TASK_PREFIX + task;
 /** The name of an alarm or a task as operators see and type it. */
 export const shownAlarm = (alarm: string): string => (alarm.startsWith(TASK_PREFIX) ? alarm.slice(1) : alarm);
 
-/** Undefined for an ordinary alarm. */
+/** Returns the name of the task that is stored under this alarm. Undefined for an ordinary alarm. */
 export function taskOfAlarm(alarm: string): string | undefined {
   return alarm.startsWith(TASK_PREFIX) ? alarm.slice(TASK_PREFIX.length) : undefined;
 }
 
-/** An alarm. Setting it again creates another object. */
+/**
+ * An alarm that an actor has set, with the state of its retries. Setting the alarm again creates another object, so
+ * comparing objects tells whether an alarm was replaced.
+ */
 export interface SetAlarm {
   readonly at: number;
-  /** When it fires: later than `at` once an attempt has begun. The store lists it at this time. */
+  /** When the alarm fires next: `at`, or later once an attempt has begun. The store lists the alarm at this time. */
   nextAt: number;
-  /** Number of attempts that have begun and not succeeded. */
+  /** How many attempts to run the handler of this alarm have begun and not succeeded. */
   failures: number;
-  /** How many of the last attempts have not ended, as far as the store knows. */
+  /** How many attempts in a row have begun and never ended, as far as the store knows. Each may be a crash. */
   interruptions?: number;
-  /** What takes its place when its handler has not set it again. */
+  /**
+   * The alarm that a start hook has set under the same name while this alarm was due. It takes the place of this alarm
+   * after the handler has run, unless the handler sets or deletes the alarm itself.
+   */
   successor?: SetAlarm;
   /** For a task: the context of the call that has started it. */
   context?: CallContext | undefined;
@@ -52,10 +65,14 @@ export interface StoredState {
   readonly run?: unknown;
 }
 
-/** A later program or release has written the state. */
+/** Thrown for a state that this node must not use, because a later program or release has written it. */
 export class NewerFormatError extends Error {}
 
-/** @throws Error if the state is damaged, or a later release has written it */
+/**
+ * Parses the state of a record, and checks its format.
+ *
+ * @throws Error if the state is damaged, or a later release has written it
+ */
 export function parseState(state: string): StoredState {
   let parsed: Record<string, unknown>;
   try {
@@ -77,7 +94,12 @@ export function parseState(state: string): StoredState {
   return parsed as unknown as StoredState;
 }
 
-/** @param values the members of the object, as JSON. @param attempts from {@link formatAttempts} */
+/**
+ * Assembles the state of a record from parts that are JSON already, under the lowest format number that fits.
+ *
+ * @param values the members of the object of values, as JSON without braces
+ * @param attempts the result of {@link formatAttempts}
+ */
 export function formatState(
   migrations: number,
   values: string,
@@ -90,7 +112,10 @@ export function formatState(
   return `{"format":${format},"migrations":${migrations},"values":{${values}}${attempts}${sections}}`;
 }
 
-/** Empty if no alarm has been tried or postponed, or is a task. */
+/**
+ * Formats the fields of the state that describe alarms: their attempts, whether there are tasks, and the contexts of
+ * those tasks. Empty if no alarm has been tried or postponed, and none is a task.
+ */
 export function formatAttempts(alarms: ReadonlyMap<string, SetAlarm>): string {
   const tried = [...alarms].filter(([, { at, failures, nextAt }]) => failures > 0 || nextAt > at);
   const attempts = tried.map(([name, { at, failures, interruptions = 0, nextAt }]) => {
@@ -107,20 +132,20 @@ export function formatAttempts(alarms: ReadonlyMap<string, SetAlarm>): string {
   );
 }
 
-/** The defined fields as JSON, each after a comma. */
+/** Formats fields of a state as JSON that can be appended to other fields: each defined field, after a comma. */
 export function formatFields(fields: Partial<StoredState>): string {
   const json = JSON.stringify(fields).slice(1, -1);
   return json && `,${json}`;
 }
 
-/** The stored context of a task. */
+/** Returns the stored context of the call that has started a task. Undefined for an ordinary alarm. */
 export function contextOf({ contexts }: StoredState, alarm: string): CallContext | undefined {
   return taskOfAlarm(alarm) === undefined ? undefined : Object(contexts)[alarm];
 }
 
 /**
- * Joins a stored alarm with its attempts. The attempts count only if their `nextAt` is the time of the alarm. Otherwise
- * an older node or SQL has set the alarm anew.
+ * Builds an alarm in memory from the store's alarm and its entry in the state's `attempts`. The entry counts only if
+ * its `nextAt` is the stored time of the alarm. Otherwise an older node or SQL has set the alarm anew.
  */
 export function alarmOf({ at: nextAt, name }: StoredAlarm, attempts: unknown): SetAlarm {
   const entries = Array.isArray(attempts) ? (attempts as Record<string, unknown>[]) : [];

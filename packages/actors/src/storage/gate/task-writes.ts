@@ -1,4 +1,7 @@
-/** How the writes of a task differ from those of a call. */
+/**
+ * How the writes of a task (`onTask`) differ from those of a call: they are ignored after `storage.clear()` has stopped
+ * the task, and they wait longer for a store that is unavailable.
+ */
 import type { Clock } from "@rollcall/core";
 import { Refusal, titleOf } from "../../kernel/index.js";
 
@@ -7,36 +10,45 @@ const TASK_PATIENCE_MS = 40_000;
 
 /** Whether one run of a task may write. The timers that the run sets share this object. */
 export interface RunAccess {
-  /** The run has ignored its signal, so its writes throw. */
+  /** Set once the node has stopped waiting for the run, because it ignored its abort signal. Its writes then throw. */
   isGivenUp?: boolean;
-  /** How often the storage had been cleared when the run began. After a further `clear()`, its writes are dropped. */
+  /**
+   * The value of `Clears.count` when the run began. If other code calls `storage.clear()` afterwards, the numbers
+   * differ, and the writes of the run are dropped.
+   */
   clears?: number;
-  /** Set once a write was dropped. Nothing may leave the run afterwards, even if the `clear()` is undone. */
+  /**
+   * The error for the run's calls and flushes, set once one of its writes was dropped because of `storage.clear()`.
+   * Nothing may leave the run afterwards, even if the `clear()` is undone.
+   */
   failure?: Error;
-  /** The number of the `clear()` that has caused the failure. */
+  /** The sequence number of the `storage.clear()` that has caused the first write of the run to be dropped. */
   failedBy?: number;
 }
 
-/** See `Turn`. */
+/** The part of a `Turn` through which `Clears` fails a call that began after `storage.clear()`. */
 interface LaterCall {
   failure: Error | undefined;
   onEnd: (() => void) | undefined;
 }
 
 /**
- * Ignores the writes of the runs that began before a `clear()`, which would bring deleted data back. A queue can run the
- * code of a later call in the context of such a run. So an ignored write fails the later calls that are in progress.
+ * Keeps tasks from bringing deleted data back: ignores the writes of the runs that began before a `storage.clear()`.
+ *
+ * A write is attributed to a run by its asynchronous context, and a queue in the program can run the code of a later
+ * call in the context of such a run. An ignored write may therefore belong to a call, so it fails the later calls that
+ * are in progress.
  */
 export class Clears {
-  /** The number of the last `clear()` that was not undone. */
+  /** The sequence number of the last `storage.clear()` that was not undone. Only runs with this number may write. */
   count = 0;
-  /** How often `clear()` was called since the first task began. */
+  /** How often `storage.clear()` was called since the first task began, including the calls that were undone. */
   #attempts = 0;
   #beforeDraft: number | undefined;
-  /** The calls in progress, with both numbers at their start. */
+  /** The calls in progress that an ignored write may have to fail, each with `count` and `#attempts` at its start. */
   readonly #calls = new Map<LaterCall, readonly [count: number, attempts: number]>();
 
-  /** Whether an ignored write has failed a call in progress. */
+  /** Whether a call in progress has to fail because a write was ignored after `storage.clear()`. */
   get hasFailedCall(): boolean {
     return [...this.#calls.keys()].some(({ failure }) => failure !== undefined);
   }
@@ -47,7 +59,11 @@ export class Clears {
     call.onEnd = () => this.#calls.delete(call);
   }
 
-  /** @param by a run that clears the storage itself may go on writing */
+  /**
+   * Notes a `storage.clear()`, after which the runs in progress may no longer write.
+   *
+   * @param by the work that clears. If it is the run of a task, that run may go on writing
+   */
   cleared(by: { readonly isOver: boolean; readonly access: RunAccess | undefined } | undefined): void {
     if (by?.isOver === false) this.#beforeDraft ??= this.count;
     this.count = ++this.#attempts;
@@ -62,14 +78,17 @@ export class Clears {
     this.count = this.#beforeDraft ?? this.count;
   }
 
-  /** Whether a write of a run counts. */
+  /**
+   * Whether a write of a task's run may be applied. If the storage was cleared since the run began, this returns false,
+   * and fails the run's outputs and the later calls in progress.
+   */
   admits(access: RunAccess, actor: string): boolean {
     if (access.clears === this.count && access.failure === undefined) return true;
     const what = `A task of ${titleOf(actor)} began before the storage was cleared`;
     access.failure ??= new Refusal("NOT_CONFIRMED", `${what}, and can no longer write.`);
     access.failedBy ??= this.count;
     for (const [call, [count, attempts]] of this.#calls) {
-      // Spare a call that began while the run could still write, such as the call that clears.
+      // Do not fail a call that began while the run could still write, such as the call that has cleared the storage.
       if (count === access.clears && attempts < access.failedBy) continue;
       const advice =
         "Check the task's signal before it writes, and pass the jobs of a queue through AsyncResource.bind";
@@ -81,24 +100,26 @@ export class Clears {
 }
 
 export interface TaskInProgress {
-  /** Such as `the task "answer"`. */
+  /** Names the task in messages, such as `the task "answer"`. */
   readonly title: string;
   readonly runningMs: number;
-  /** Never rejects. */
+  /** Resolves with the outcome when this run of the task has ended. Never rejects. */
   readonly over: Promise<"finished" | "failed" | "aborted">;
   abort(): void;
 }
 
 /**
  * Lets an instance outlast an outage of the store while it has tasks, or unconfirmed writes of tasks. No caller waits
- * for those writes. A call's write fails in time as usual, and takes the instance and its tasks along.
+ * for those writes, so they can wait longer. The write of a call still fails after the usual time, and the instance is
+ * then dropped together with its tasks.
  */
 export class TaskPatience {
-  /** The number of runs whose end is not confirmed. */
+  /** The number of task runs that are in progress, or whose end the store has not confirmed yet. */
   runs = 0;
   readonly #clock: Clock;
-  /** When a call first committed a part of the next write, and of the write in flight. */
+  /** When a call, and not a task, first added to the next write. Infinity if no call has a part in that write. */
   #nextAt = Infinity;
+  /** When a call first added to the write that is in flight. Infinity if no call has a part in that write. */
   #inFlightAt = Infinity;
   #overdueSince: number | undefined;
 
@@ -106,12 +127,15 @@ export class TaskPatience {
     this.#clock = clock;
   }
 
-  /** The time for which no call has waited, of a wait that began at `since`. In milliseconds. */
+  /**
+   * How much longer than usual a write may wait for the store, in milliseconds. That is the time from `since`, when the
+   * wait began, until a call added a write of its own, and at most `TASK_PATIENCE_MS`.
+   */
   extraMs(since: number): number {
     return Math.max(0, Math.min(TASK_PATIENCE_MS, this.#nextAt - since, this.#inFlightAt - since));
   }
 
-  /** Whether outputs go on waiting for a permit that is overdue. */
+  /** Whether the outputs may go on waiting for an overdue permit, because the extra time for tasks is not used up. */
   awaitsPermit(): boolean {
     const now = this.#clock.now();
     this.#overdueSince ??= now;
@@ -126,7 +150,11 @@ export class TaskPatience {
     this.#nextAt = Math.min(this.#nextAt, this.#clock.now());
   }
 
-  /** @param hasWrite false if the writes that were due have been undone */
+  /**
+   * Notes that a commit has taken the next write, which is now the write in flight.
+   *
+   * @param hasWrite false if nothing is sent, because the writes that were due have been undone
+   */
   taken(hasWrite: boolean): void {
     if (hasWrite) this.#inFlightAt = this.#nextAt;
     this.#nextAt = Infinity;
