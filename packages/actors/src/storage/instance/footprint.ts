@@ -4,24 +4,32 @@
  */
 import type { Contents } from "../gate/contents.js";
 
-/** The objects of each instance, and those that it gets with its first list, receipt or send. */
+/** The heap that Rollcall's own objects take for each stored instance, in bytes. */
 const INSTANCE_BYTES = 1_900;
+/** The further heap that an instance takes from its first list, receipt or send on, in bytes. */
 const SECTIONS_BYTES = 2_900;
 const ENTRY_BYTES = { value: 60, alarm: 130 };
-/** With more members, an object is a hash table as a rule, and has keys of its own. */
+/**
+ * Up to this number of properties, an object is assumed to share its keys with similar objects. V8 usually keeps a
+ * larger object as a hash table with keys of its own, which takes more memory.
+ */
 const SHAPED_MEMBERS = 24;
-/** The contents are read again when their JSON has changed its size by this share. */
+/** The heap of an instance's contents is measured again when the size of their JSON has changed by this share. */
 const REMEASURE = 1 / 8;
 
-/** What an instance takes whatever it stores. Its name is there once more as its key. */
+/** The bytes of heap that an instance takes whatever it stores. The name counts twice, since it is also the key. */
 export function overheadOf(name: string, { sections }: Contents): number {
   return INSTANCE_BYTES + 2 * name.length + (sections === undefined ? 0 : SECTIONS_BYTES);
 }
 
-/** Follows what the contents of one instance take, without reading them at each write. */
+/**
+ * Estimates the heap that the values, alarms and lists of one instance take. Walking all values at each write would be
+ * slow, so the estimate follows the size of their JSON, and is corrected only after larger changes.
+ */
 export class Footprint {
-  /** At the last measurement: the size that was known without reading, and how much more the contents took. */
+  /** The cheap estimate at the last full measurement, in bytes: the JSON of the values, and a fixed size per alarm. */
   #known = 0;
+  /** By how many bytes the last full measurement exceeded the cheap estimate. Added to each later estimate. */
   #extra = 0;
 
   of(contents: Contents): number {
@@ -29,7 +37,8 @@ export class Footprint {
     const known = bytes + alarms.size * ENTRY_BYTES.alarm;
     if (Math.abs(known - this.#known) > REMEASURE * this.#known)
       [this.#known, this.#extra] = [known, measure(contents) - known];
-    // Lists are strings of JSON, with up to two bytes for each character. `sectionBytes` has counted one.
+    // Count the lists a second time. They are strings of JSON, with up to two bytes for each character, and
+    // `sectionBytes` has counted only one byte.
     return known + this.#extra + sectionBytes + (sections?.lists.bytes ?? 0);
   }
 }

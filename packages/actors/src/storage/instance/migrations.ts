@@ -6,9 +6,9 @@ import { DurableHandle, type DurableRules } from "./durable-handle.js";
 export type Migration = (storage: ActorStorage) => unknown;
 
 /**
- * Runs the migrations that the values have not been through. Their results are stored with the first write of the
- * actor, so that a release that has only read can be rolled back. They are stored at once if they change the next alarm
- * or a list, or send.
+ * Runs the migrations that an actor's stored values have not been through. Their results are stored only with the first
+ * write of the actor, so that a release that has only read can be rolled back. The results are stored at once if a
+ * migration changes the next alarm or a list, makes a send, or calls `flush()`.
  */
 export async function migrate(gate: OutputGate, migrations: readonly Migration[], rules: DurableRules): Promise<void> {
   const { contents, name } = gate;
@@ -19,11 +19,11 @@ export async function migrate(gate: OutputGate, migrations: readonly Migration[]
   const confirm = async () => {
     isFlushed = true;
   };
-  // A gate without a store, so that nothing of an unfinished migration can be committed.
+  // Give the migrations a gate without a store, so that nothing of an unfinished migration can be committed.
   const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm };
   const alarms = new InstanceAlarms(drafting, rules.clock);
-  // Let a migration replace due alarms at once. A migration does not run again, so a new time that waited in memory for
-  // a due alarm could be lost.
+  // Let a migration replace a due alarm at once. During a start, the new time would otherwise wait in memory until the
+  // due alarm has fired. It could be lost there, because a migration does not run again.
   alarms.started();
   try {
     for (const migration of pending) {

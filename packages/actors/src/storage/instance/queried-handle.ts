@@ -5,8 +5,9 @@ import type { SectionAccess } from "../lists/list-handle.js";
 import { DurableHandle } from "./durable-handle.js";
 
 /**
- * `this.context.storage` of a class with queries. Each use asks whether a query is running, because a program can keep
- * the storage or a list in a field.
+ * `this.context.storage` of a class with queries. Inside a query, reads see only sealed writes, and not the draft of a
+ * running method, and writes throw. Each use checks whether a query is running, because a program can keep the storage
+ * or a list in a field.
  */
 export class QueriedHandle extends DurableHandle {
   readonly #cell: { readonly name: string };
@@ -86,7 +87,10 @@ export class QueriedHandle extends DurableHandle {
     };
   }
 
-  /** Undefined outside queries, and in their streams. All reads of one query see the same state. */
+  /**
+   * Returns the snapshot of the sealed contents that the running query reads. All reads of one query see the same
+   * snapshot, unless `isLatest` asks for the present one. Undefined outside queries, and in their streams.
+   */
   #view(isLatest = false): ContentsView | undefined {
     const query = runningQuery(this.#cell);
     if (query === undefined || query.hasResponded) return undefined;

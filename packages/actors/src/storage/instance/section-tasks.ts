@@ -15,26 +15,43 @@ import { Receiver, type ReceiverRules } from "../sends/receiver.js";
 import { SendAttempts } from "../sends/send-attempts.js";
 import { RESUME_MS, type SenderRules } from "../sends/sender.js";
 
-/** An actor with sends is woken at least this often, so that a new owner reports them. In milliseconds. */
+/**
+ * The longest time between two background alarms of an actor with pending sends, in milliseconds. After a move, that
+ * alarm starts the actor on its new owner, which can then report the sends.
+ */
 const LAST_RESUME_MS = 60_000;
-/** Number of compensations that wait in the mailbox together, and share a commit. */
+/** How many calls of `onSendFailed` may wait in an actor's mailbox together, so that they share a commit. */
 const COMPENSATIONS_AT_ONCE = 16;
 
 export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, SendRules {
-  /** @throws ActorError unless the class and all hosts of the type can run tasks */
+  /**
+   * Checks that an actor may start a task.
+   *
+   * @throws ActorError unless the class has `onTask`, and all hosts of the type can run tasks
+   */
   requireTasks(actor: string): void;
-  /** @throws ActorError `INVALID_OPTION` if another host could not read the record with sections */
+  /**
+   * Checks that an actor may store its first list, receipt or send, which changes the format of its record.
+   *
+   * @throws ActorError `INVALID_OPTION` if another host runs a release that could not read that format
+   */
   requireFormat(actor: string, sections: Sections | undefined): void;
 }
 
-/** Connects the lists, receipts and sends of one instance, and starts the work that its record asks for. */
+/**
+ * Connects the lists, receipts and sends of one instance, and starts the background work that its record asks for:
+ * writing and deleting pages, delivering sends, calling `onSendFailed`, and forgetting expired receipts.
+ */
 export class SectionTasks {
   readonly #gate: OutputGate;
   readonly #cell: ActorCell;
   readonly #rules: SectionRules;
   readonly #sections: Sections;
   readonly #stopping = new AbortController();
-  /** One runner for each kind of task, so that receivers that hang do not hold up the actor's own tasks. */
+  /**
+   * The runners of the background work. Each kind has its own runner, so that receivers that hang do not hold up the
+   * actor's own work, such as writing pages.
+   */
   readonly #tasks: Readonly<Record<"own" | "sends" | "compensations", BackgroundTasks>>;
   readonly #attempts: SendAttempts;
   readonly #pager: Pager;
@@ -47,7 +64,7 @@ export class SectionTasks {
   constructor(gate: OutputGate, cell: ActorCell, rules: SectionRules) {
     const tasks = (atOnce?: number) => new BackgroundTasks(gate, rules.clock, this.#stopping.signal, atOnce);
     const onError = (err: unknown) => {
-      // Do not warn during an outage, which has its own report.
+      // Do not warn during an outage of the store, because the outage is reported already.
       if (gate.queue?.problem === undefined)
         rules.warn(gate.name, "cannot write or delete pages of a list, and tries again", { err });
     };
@@ -70,7 +87,7 @@ export class SectionTasks {
     return once.closes === null ? this.#receiver.ticket() : this.#receiver.close(once.closes);
   }
 
-  /** @internal */
+  /** @internal Whether a second or later attempt of a send, or of its `onSendFailed`, is in progress. */
   get isRepeatingSend(): boolean {
     return this.#attempts.isRepeating;
   }
@@ -85,20 +102,24 @@ export class SectionTasks {
     this.review();
   }
 
-  /** Withdraws the running attempts of sends. Called when the instance stops in good order. */
+  /**
+   * Stores the running attempts of sends as failed, so that the next instance does not take them for crashes. Called
+   * when the instance stops in good order.
+   */
   finish(): void {
     this.#attempts.withdraw();
   }
 
-  /** Starts the background tasks that are due after the sealed sections have changed. */
+  /** Starts the work on pages and sends that has become due. Called after the sealed sections have changed. */
   review(): void {
     this.#changed();
     this.#reviewSendsSoon();
   }
 
   /**
-   * Closes long tails, and schedules a review of pages and backlogs. A commit is taking the sections, so background
-   * tasks can begin only afterwards. Each commit may make room for a backlog.
+   * Called just before a commit takes the sections. Turns long tails of lists into full pages, and schedules a look at
+   * pages and backlogs, because each commit may make room for a backlog. That look waits for a microtask, since
+   * background tasks may begin only after the commit has taken the sections.
    */
   beforeWrite(): void {
     if (this.#pager.beforeWrite()) queueMicrotask(() => this.#reviewPages());
@@ -121,14 +142,19 @@ export class SectionTasks {
     }));
   }
 
-  /** Does what the alarm of the sections was set for, and sets it again. @returns false if it is not due */
+  /**
+   * Handles the background alarm: forgets expired receipts, begins to delete unused pages, and sets the alarm again.
+   *
+   * @returns false if the alarm is not due, and nothing was done
+   */
   wake(): boolean {
     const now = wallTime(this.#rules.clock);
     if ((this.#sections.alarmAt ?? Infinity) > now) return false;
-    // Set the alarm to follow the retry timers of the running instance, in case the instance stops.
+    // The running instance retries its sends with timers. Set the alarm a little later than the next retry, so that it
+    // starts the actor again if this instance stops.
     const pausedMs = this.#sections.closing.now.size > 0 ? 0 : this.#attempts.pausedUntil() - now;
     const resumeMs = Math.min(pausedMs > 0 ? pausedMs + RESUME_MS : now - this.#sendsChangedAt, LAST_RESUME_MS);
-    // Ask for no commit during an outage, because reads would wait behind the commit.
+    // Ask for no commit during an outage of the store, because the actor's reads would wait behind the commit.
     const isDue = this.#gate.queue?.problem === undefined;
     this.#gate.amend((sections) => {
       this.#receipts.forgetExpired();
@@ -154,7 +180,8 @@ export class SectionTasks {
 
   #useBacklogs(): Backlogs {
     this.#backlogs ??= new Backlogs(this.#gate, this.#rules, (hasGarbage) => {
-      // Sweep at once: a busy sender ends many backlogs, whose dead pages would fill the record.
+      // Delete the pages of an emptied backlog at once. A busy sender empties many backlogs, and the notes of their
+      // dead pages would fill the record.
       if (hasGarbage) this.#pager.beginSweep();
       this.review();
     });
@@ -166,11 +193,15 @@ export class SectionTasks {
       this.#tasks.own.start(address, () => this.#useBacklogs().taskOf(address));
   }
 
-  /** Starts deliveries, closings and compensations. Runs once for each commit, because it reads all channels. */
+  /**
+   * Starts the background tasks that deliver sends, close ended channels, and call `onSendFailed`. Runs only once for
+   * each commit, because it goes through all channels.
+   */
   async #reviewSends(): Promise<void> {
     const [gate, rules, { closing, rejected, sends }] = [this.#gate, this.#rules, this.#sections];
     const receivers = [...sends.sealed.keys()];
-    // A rejection has to be durable before its hook runs, or a hook that ends the process would never back off.
+    // Take only the rejections that exist before the wait below. A rejection has to be durable before `onSendFailed`
+    // runs, or a hook that ends the process would never back off.
     const rejections = [...rejected.now.keys()];
     this.#areSendsChanged = false;
     await gate.durable();

@@ -1,14 +1,19 @@
-/** The attempts of a worker in its own record, for crashes that no host has survived. */
+/**
+ * Counts the attempts to run a worker in the worker's own record. So a worker that crashes its process backs off even
+ * if no host has survived to remember the crash.
+ */
 import { wallTime } from "@rollcall/core";
 import { type ActorRuntimeContext, type Attempts, begunAttempt } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 
-/** The stored attempts. Undefined unless the last run was counted after a crash, and has not ended. */
+/**
+ * Returns the stored attempts of a worker. Undefined unless its last run was counted after a crash, and has not ended.
+ */
 export function interruptedRuns({ contents }: OutputGate): Attempts | undefined {
   return contents.run;
 }
 
-/** Resolves when the attempt is durable. */
+/** Counts an attempt in the worker's record before the worker runs. Resolves when the count is durable. */
 export function beginRun(gate: OutputGate, node: Pick<ActorRuntimeContext, "clock" | "random">): Promise<void> {
   gate.amend(() => {
     gate.contents.run = begunAttempt(
@@ -20,7 +25,10 @@ export function beginRun(gate: OutputGate, node: Pick<ActorRuntimeContext, "cloc
   return gate.durable();
 }
 
-/** Deletes the stored attempts, once the run has ended without ending the process, or has lasted long enough. */
+/**
+ * Deletes the stored attempts of a worker. Called once its run has ended without a crash of the process, or has lasted
+ * long enough to count as healthy.
+ */
 export function forgetRuns(gate: OutputGate): void {
   if (gate.contents.run === undefined || gate.failure !== undefined) return;
   gate.amend(() => {
