@@ -8,10 +8,16 @@ import type { RecordChange } from "../records/type-records.js";
 import { nameOfRange, pagesOf } from "./list-head.js";
 import type { ListRules } from "./pages.js";
 
-/** If the node ends during an erasure, an alarm deletes the remaining pages after this time. In milliseconds. */
+/**
+ * If the node crashes while it erases an actor, an alarm deletes the remaining pages of the actor's lists after this
+ * time. In milliseconds.
+ */
 const RESUME_MS = 60_000;
 
-/** Deletes the record of an actor that does not run. If it has pages, it first becomes a tombstone that names them. */
+/**
+ * Deletes the record of an actor that does not run, and the pages of its lists. A record with pages first becomes a
+ * tombstone that names those pages, so that an interrupted erasure can be finished later.
+ */
 export async function eraseWithPages(
   record: StoredRecord,
   erasure: RecordChange,
@@ -40,7 +46,8 @@ function rangesOf(state: string): PageRange[] {
     const { dead, lists } = Sections.of(parseState(state)) ?? new Sections();
     return [...dead.now.values(), ...[...lists.now.values()].flatMap((list) => pagesOf(list) ?? [])];
   } catch {
-    // A damaged record can be erased, too. Its pages have its key, by which SQL finds them.
+    // Let a damaged record be erased, too, although its pages cannot be found. Each page contains the key of its actor,
+    // so an operator can find the pages with SQL.
     return [];
   }
 }

@@ -7,22 +7,31 @@ import { ListReader } from "./list-reader.js";
 import { PageCache } from "./page-cache.js";
 import type { Page, Pages } from "./pages.js";
 
-/** By the name of the list. The feeds are not kept in the instances, because most instances have none. */
+/**
+ * The feeds of each instance, by the name of the list. They are no field of the instance, because most instances have
+ * no followers.
+ */
 const feeds = new WeakMap<OutputGate, Map<string, ListFeed>>();
 
-/** The confirmed state of one list, which all of its followers share. It exists only while the list has followers. */
+/**
+ * The durable state of one list, shared by all streams that follow it with `followList`. Followers read from here, so
+ * they never see an entry that could still be lost. A feed exists only while its list has followers.
+ */
 export class ListFeed {
   head: ListHead = NO_LIST;
   readonly #gate: OutputGate;
   readonly #name: string;
   readonly #pages: PageCache;
-  /** Each is called when the head has changed. */
+  /**
+   * The callbacks that wake the followers when the durable head of the list has changed, or the instance has failed.
+   */
   readonly #followers = new Set<() => void>();
-  /** The confirmation in progress, and the one that waits for it. */
+  /** The refresh in progress, which waits until a new head of the list is durable. */
   #confirming: Promise<void> = Promise.resolve();
+  /** The refresh that begins after the one in progress. All callers of `refresh` share it meanwhile. */
   #queued: Promise<void> | undefined;
 
-  /** The caller has to {@link leave}. */
+  /** Adds a follower to the feed of a list, and creates the feed if needed. The caller has to {@link leave} later. */
   static join(gate: OutputGate, name: string, pages: Pages, onChange: () => void): ListFeed {
     const ofGate = feeds.get(gate) ?? new Map<string, ListFeed>();
     const feed = ofGate.get(name) ?? new ListFeed(gate, name, pages);
@@ -31,7 +40,7 @@ export class ListFeed {
     return feed;
   }
 
-  /** A draft that may have changed lists is sealed. */
+  /** Refreshes all feeds of an instance. Called after sealing a draft that may have changed its lists. */
   static changed(gate: OutputGate): void {
     for (const feed of feeds.get(gate)?.values() ?? []) void feed.refresh();
   }
@@ -49,7 +58,10 @@ export class ListFeed {
     this.#pages.forget(this.head.generation);
   }
 
-  /** Resolves when the head has all that is sealed now, or the instance has failed. */
+  /**
+   * Brings `head` up to date. Resolves when all that is sealed now is durable and in `head`, or when the instance has
+   * failed.
+   */
   refresh(): Promise<void> {
     this.#queued ??= detached(() =>
       this.#confirming.then(() => {
@@ -61,7 +73,10 @@ export class ListFeed {
     return this.#queued;
   }
 
-  /** The entries from a position of the head to the end of their page. None if a sweep has outdated the head. */
+  /**
+   * Reads the durable entries from a position to the end of their page. Returns no entries if the page was deleted
+   * meanwhile. `head` is then up to date again, and the follower can check its position.
+   */
   async read(position: number): Promise<Page["entries"]> {
     const { head } = this;
     try {
@@ -69,7 +84,8 @@ export class ListFeed {
     } catch (error) {
       await this.refresh();
       if (this.head.generation !== head.generation || this.head.firstPage !== head.firstPage) return [];
-      // A refusal keeps its code on the way to the reader, which tries again if the store is unavailable.
+      // Rethrow the error as a refusal, which keeps its code on the way to the stream's reader. The reader tries again
+      // if the code says that the store is unavailable.
       throw isActorError(error) ? new Refusal(error.code, error.message, { cause: error.cause }) : error;
     }
   }
@@ -79,13 +95,14 @@ export class ListFeed {
     if (head === before) return;
     try {
       await this.#gate.durable();
-      // A cached page may be older than a replacement that the new head no longer has.
+      // Forget the cached pages if the old head had replaced entries. A cached page may still have the old entry, and
+      // the new head may no longer have the replacement.
       if (before.replaced !== undefined) this.#pages.forget(before.generation);
       if (before.generation !== head.generation)
         for (const { generation } of [before, head]) this.#pages.forget(generation);
       this.head = head;
     } catch {
-      // The followers throw the failure of the gate.
+      // The instance has failed. The followers are woken below, and throw the failure of the gate themselves.
     }
     for (const onChange of this.#followers) onChange();
   }

@@ -9,7 +9,7 @@ interface FollowedList<Entry> {
   readonly actor: string;
   readonly name: string;
   readonly pages: Pages;
-  /** The end that the method has seen, which may be unconfirmed. */
+  /** The end of the list when the method called `followList`. It may include entries that are not durable yet. */
   readonly end: number;
   readonly decode: (entry: Stored) => Entry;
 }
@@ -17,7 +17,8 @@ interface FollowedList<Entry> {
 type Place = Omit<ListCursor, "taken">;
 
 /**
- * Implements `followList`. A follower holds one page at most, however far it is behind.
+ * Implements `followList`: yields the durable entries of a list from a position on, and then waits for new entries. A
+ * follower holds one page at most, however far it is behind.
  *
  * - When the reader calls the method again, `from` is ignored. So the method can compute it, such as `list.end - 50`.
  *   Neither a move nor a shutdown waits for the stream.
@@ -45,7 +46,8 @@ export async function* follow<Entry>(list: FollowedList<Entry>, from: number): A
   try {
     await feed.refresh();
     if (resumed === undefined && from > feed.head.end) {
-      // The position rests on the draft of a running call. If that call throws, the list ends before the position.
+      // `from` is beyond the durable end, so it depends on the draft of a running call. Wait for that draft. If the
+      // call throws, the list ends before `from`.
       await Promise.allSettled([gate.pass(undefined)]);
       await feed.refresh();
     }

@@ -1,3 +1,30 @@
+/**
+ * Lists: sequences of any length in the storage of an actor.
+ *
+ * The problem: each commit writes the actor's whole state, so the state cannot keep growing. And a store applies only
+ * one record atomically, so an append has to go into the actor's record to commit together with its call.
+ *
+ * The idea: the record holds only the *head* of a list, with its positions and its newest entries. Older entries move
+ * out into *pages*, which are records of their own:
+ *
+ *     append ---> tail ---> full page ---> durable page ---> dead page ---> deleted
+ *                 |--- in the record ---|  written in the    after a trim, found by a *sweep*
+ *                                          background
+ *
+ * What has to stay true:
+ *
+ * 1. The boundaries of a page are committed in the head before the page is written, so each owner of the actor writes
+ *    the same bytes.
+ * 2. Unless it is trimmed, an entry leaves the head only when its page is durable.
+ * 3. A page is deleted only when the record durably lists it as dead.
+ * 4. An owner makes a fencing load of a page, checks that it still owns the actor, and only then writes the page. So a
+ *    late write cannot bring back a page that a later owner has deleted.
+ *
+ * This file has the methods that the program calls. `list-head.ts` computes the new heads, `Pager` and `PageWriter` do
+ * the background work, `Pages` makes the requests, and `ListReader` finds entries. `list-follower.ts` and `ListFeed`
+ * implement `followList`.
+ */
+
 import { describeValue, wallTime } from "@rollcall/core";
 import { type ActorError, invalidInput, type Stored, type StoredList } from "../../kernel/index.js";
 import type { Item } from "../gate/item.js";
@@ -22,26 +49,38 @@ import type { ListRules, Page } from "./pages.js";
 const MAX_LISTS = 1_000;
 const MAX_NAME = 256;
 
-/** The storage of an actor, as its lists and sends use it. */
+/** How the handles of lists and sends read and change the storage of their actor. */
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
-  /** See `OneDraft.touch`. */
+  /** Notes that the running code reads an item, or is about to write it. See `OneDraft.touch`. */
   touch(item: Item): void;
-  /** The sealed lists, if a query is running. @param isLatest whether to include the writes since its first read */
+  /**
+   * Returns the sealed lists that the running query has to read. Undefined outside queries.
+   *
+   * @param isLatest whether to include the writes that were sealed since the query's first read
+   */
   queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
-  /** Changes the draft. @param isGrowing whether the record can need the later format for that */
+  /**
+   * Applies a change to the lists or sends as part of the draft.
+   *
+   * @param isGrowing whether the change can add the actor's first list or send, which needs a later format of the
+   *   record. The write is then refused if another host cannot read that format
+   */
   write(change: (sections: Sections) => void, isGrowing: boolean): void;
 }
 
-/** The result of `storage.list`. It keeps nothing, so a program can hold it in a field. */
+/**
+ * The list that `storage.list(name)` returns. The handle keeps no entries or positions of its own, so a program can
+ * hold it in a field.
+ */
 export class ListHandle<Entry> implements StoredList<Entry> {
   readonly #name: string;
   readonly #access: SectionAccess;
   readonly #rules: ListRules;
 
   constructor(name: string, access: SectionAccess, rules: ListRules) {
-    // In Durable Objects, `list({ prefix })` searches the values.
+    // Give a hint to users of Durable Objects, where `list({ prefix })` searches the stored values.
     if (typeof name !== "string")
       throw invalid("The name of a list", name, "a string. To search the stored values, filter storage.names()");
     if (name.length > MAX_NAME || name.startsWith(RESERVED)) {
@@ -106,7 +145,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   async slice(start = 0, end = Infinity): Promise<Entry[]> {
     const head = this.#head();
     const positionOf = (index: number) => (whole("An index of slice", index) < 0 ? head.end : head.start) + index;
-    // Read backwards if the slice reaches the end of the pages, which is found without a search.
+    // Read backwards if the slice reaches the last page, because that page is found without a search.
     const isReverse = positionOf(end) >= head.paged;
     const pages: Entry[][] = [];
     for await (const { entries } of this.#read({ from: positionOf(start), to: positionOf(end), isReverse })) {
@@ -152,7 +191,11 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     });
   }
 
-  /** @param change returns whether it has left pages to sweep or to rewrite */
+  /**
+   * Changes the list in the draft if the list exists, and sets the background alarm if pages need work afterwards.
+   *
+   * @param change returns whether it has left pages to delete or to rewrite
+   */
   #change(change: (sections: Sections, list: ListHead) => boolean): void {
     this.#access.touch(["list", this.#name]);
     this.#access.write((sections) => {
@@ -161,7 +204,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     }, false);
   }
 
-  /** The head, for a result that the program gets. */
+  /** Returns the head of the list, and notes the read, because the program is going to see the result. */
   #readHead(): ListHead {
     this.#access.touch(["list", this.#name]);
     return this.#head();
@@ -201,7 +244,7 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   }
 }
 
-/** Accepts the infinities, too. */
+/** Returns an argument if it is a whole number, `Infinity` or `-Infinity`, and throws otherwise. */
 function whole(what: string, value: number): number {
   if (typeof value === "number" && Math.floor(value) === value) return value;
   throw invalid(what, value, "a whole number");

@@ -1,22 +1,41 @@
-/** How the head of a list changes. */
+/**
+ * Functions that compute the next head of a list after an append, a trim or a written page. The *head* is the part of a
+ * list in the actor's record, and its *tail* has the newest entries, which belong to no page yet.
+ */
 import { entriesOf, NO_ENTRIES, parseEntries, replacementsOf, withEntry } from "../gate/list-json.js";
 import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js";
 import { type Sized, sized } from "../gate/section-values.js";
 
-/** A tail becomes a page at one of these sizes, so many entries in one commit get large pages. */
+/**
+ * The size of a page: an append turns the tail of a list into a page at either limit. The limits are higher than
+ * `LONG_TAIL`, so many entries in one commit get large pages.
+ */
 const PAGE = { bytes: 12 * 1024, entries: 64 };
 /**
- * Each commit writes the tail again, so a commit closes a tail of this size. PostgreSQL compresses a row above 2 kB,
- * and moves it to another table. Small entries stay below that, and large entries still share a page.
+ * The size at which a commit turns the tail of a list into a page, because each commit writes the tail again.
+ * PostgreSQL compresses a row above 2 kB, and moves it to another table. With the second limit, a tail of small entries
+ * stays below 2 kB, and large entries still share a page.
  */
 const LONG_TAIL = { bytes: 3_000, bytesTimesEntries: 16_000 };
-/** The most pages that one fencing load reserves ahead of their entries. It is part of the stored form. */
+/**
+ * The most pages of a growing list that are reserved together, by a fencing load before their entries exist. The number
+ * is part of the stored form, because deleting a list has to find all reserved pages.
+ */
 const CLAIM_BLOCK = 16;
-/** Entries pass through the record, which can hold this much of them besides one of the largest size. */
+/**
+ * The most bytes of list entries that may wait in an actor's record to be written as pages. The record can hold one
+ * entry of the largest size (`maxStorageBytes`) on top of that.
+ */
 export const MAX_UNPAGED_BYTES: number = 8 * 1024 * 1024;
-/** The lists of one actor share the bytes of a tail, down to this fraction for each. */
+/**
+ * An actor with many lists gets smaller pages, so that all tails together keep its record small. The byte limit of a
+ * page is divided by at most this number.
+ */
 const SHARES = 8;
-/** Pages without a live entry are deleted after this time, so that one sweep serves many trims. In milliseconds. */
+/**
+ * How long after a trim or a deletion the unused pages of a list are deleted, in milliseconds. The delay lets one sweep
+ * serve many trims.
+ */
 export const SWEEP_MS = 10_000;
 
 export function emptyList(generation: string, start = 0): ListHead {
@@ -38,7 +57,11 @@ export function emptyList(generation: string, start = 0): ListHead {
 
 export const NO_LIST: ListHead = emptyList("");
 
-/** @param lists the number of lists that the actor has */
+/**
+ * Returns the head with one more entry. If the tail has reached the size of a page, it becomes a full page.
+ *
+ * @param lists the number of lists that the actor has. With more lists, pages are smaller
+ */
 export function appended(list: ListHead, { bytes, json }: Omit<Sized, "stored">, lists: number): ListHead {
   const [end, tail, tailBytes] = [list.end + 1, withEntry(list.tail, json), list.tailBytes + bytes];
   const isFull = tail.length >= PAGE.entries || tailBytes * Math.min(Math.max(lists - 1, 1), SHARES) >= PAGE.bytes;
@@ -50,16 +73,20 @@ export function hasLongTail({ tail, tailBytes }: ListHead): boolean {
   return tailBytes >= LONG_TAIL.bytes || tailBytes * tail.length >= LONG_TAIL.bytesTimesEntries;
 }
 
-/** The tail becomes a full page. */
+/** Returns the head with its tail turned into a full page, which then waits in the record to be written. */
 export function closed(list: ListHead): ListHead {
   return list.tail.length === 0 ? list : { ...list, full: [...list.full, list.tail], tail: NO_ENTRIES, tailBytes: 0 };
 }
 
-/** Replaces the entry at a position. Only the tail changes in place, because an owner may be writing the full pages. */
+/**
+ * Returns the head with the entry at a position replaced. Only the tail changes in place, because an owner may be
+ * writing the full pages. An earlier entry is noted in `replaced` until its page is rewritten.
+ */
 export function replacedAt(list: ListHead, position: number, { stored }: Sized): ListHead {
   const index = position - (list.end - list.tail.length);
   if (index < 0) {
-    // Copy the log if another head has continued it, such as that of a call that has thrown.
+    // Heads share their log of replacements. Copy the log if another head has appended to it, such as the head of a
+    // call that has thrown.
     const { replaced } = list;
     const log = replaced !== undefined && replaced.log.length === replaced.length ? replaced.log : replacementsOf(list);
     return { ...list, replaced: { log, length: log.push([position, stored]) } };
@@ -68,13 +95,16 @@ export function replacedAt(list: ListHead, position: number, { stored }: Sized):
   return { ...list, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
-/** Removes replacements from the head, once they are durable in their pages. */
+/** Returns the head without the replacements in `done`, once their pages have been rewritten in the store. */
 export function rewritten(list: ListHead, done: ReadonlySet<Replacement>): ListHead {
   const log = replacementsOf(list).filter((each) => !done.has(each));
   return { ...list, replaced: log.length > 0 ? { log, length: log.length } : undefined };
 }
 
-/** Drops the entries before a position. Full pages stay as they are, because an owner may be writing them. */
+/**
+ * Returns the head without the entries before a position. Only `start` changes while there are full pages, because an
+ * owner may be writing those pages.
+ */
 export function trimmed(list: ListHead, position: number): ListHead {
   const start = Math.max(list.start, position);
   if (list.full.length > 0 || start <= list.paged) return { ...list, start };
@@ -82,22 +112,25 @@ export function trimmed(list: ListHead, position: number): ListHead {
   return { ...list, start, paged: start, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
-/** Removes the first full pages from the head, once they are durable. */
+/** Returns the head without its first full pages, once those pages are durable as records of their own. */
 export function pagedOut(list: ListHead, pages: number): ListHead {
   const paged = list.full.slice(0, pages).reduce((sum, { length }) => sum + length, list.paged);
   return trimmed({ ...list, paged, nextPage: list.nextPage + pages, full: list.full.slice(pages) }, 0);
 }
 
 /**
- * The end of the pages that an owner may reserve with a fencing load when the list has so many. A short list has
- * smaller blocks.
+ * Returns the page number, exclusive, up to which an owner may reserve pages with a fencing load when a list has
+ * `pages` pages. Pages are reserved in blocks, and a short list has smaller blocks.
  */
 export function claimableUntil(pages: number): number {
   const block = pages <= 1 ? 1 : pages <= 4 ? 4 : CLAIM_BLOCK;
   return Math.ceil(pages / block) * block;
 }
 
-/** All pages that any owner may have created with a fencing load. Undefined if there are none. */
+/**
+ * The range of all pages of a list that may exist in the store, including the empty pages that any owner may have
+ * reserved with a fencing load. These have to be deleted with the list. Undefined if there are none.
+ */
 export function pagesOf({ firstPage, full, generation, nextPage }: ListHead): PageRange | undefined {
   const to = claimableUntil(nextPage + full.length);
   return firstPage < to ? { generation, from: firstPage, to } : undefined;

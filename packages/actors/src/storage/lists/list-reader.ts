@@ -3,10 +3,13 @@ import { parseEntries, replacementsOf } from "../gate/list-json.js";
 import type { ListHead } from "../gate/section-forms.js";
 import { type Page, type Pages, withReplaced } from "./pages.js";
 
-/** Number of pages that a reader loads at once: at first, because a loop may end early, and at most. */
+/**
+ * How many pages a reader of a list loads ahead. It begins with `first`, because a loop over the list may end early,
+ * and doubles the number up to `most`.
+ */
 const AHEAD = { first: 32, most: 256 };
 
-/** The positions from `from` and before `to`. */
+/** The positions of a list that are to be read: `from` is included, and `to` is not. */
 export interface Span {
   readonly from: number;
   readonly to: number;
@@ -17,7 +20,10 @@ type PageSource = Pick<Pages, "read" | "unreadable">;
 
 const endOf = ({ entries, from }: Page) => from + entries.length;
 
-/** Parses only the full pages that overlap the span, because a record can have megabytes of them. */
+/**
+ * Returns the entries around a range of positions that are still in the actor's record, as one page. Parses only the
+ * full pages that overlap the range, because a record can have megabytes of them.
+ */
 function entriesInRecord({ full, paged, tail }: ListHead, from: number, to: number): Page {
   const parts: Stored[][] = [];
   let [first, position] = [paged, paged];
@@ -30,7 +36,10 @@ function entriesInRecord({ full, paged, tail }: ListHead, from: number, to: numb
   return { from: first, entries: parts.flat() };
 }
 
-/** Finds and loads the pages of one head. The head has no index of them, because that would grow with the list. */
+/**
+ * Reads the entries of a list as one version of its head describes it, and loads the pages that they are in. Pages have
+ * to be searched, because an index of them in the head would grow with the list.
+ */
 export class ListReader {
   readonly #pages: PageSource;
   readonly #list: ListHead;
@@ -59,7 +68,7 @@ export class ListReader {
     if (!isReverse && to > paged) yield inRecord();
   }
 
-  /** The entries from a position to the end of their page. Loads no page ahead. */
+  /** Reads the entries from a position to the end of the page that contains it. Loads no further pages ahead. */
   async restOfPage(position: number): Promise<Page["entries"]> {
     const list = this.#list;
     const page =
@@ -70,8 +79,8 @@ export class ListReader {
   }
 
   /**
-   * The number of the page with a position. An interpolation search, in which each third step is a bisection, for lists
-   * whose entries differ in size.
+   * Returns the number of the page that contains a position. This is an interpolation search, in which each third step
+   * is a bisection, for lists whose entries differ in size.
    *
    * @param more the number of entries that are wanted after this one; negative for entries before it
    */
@@ -89,7 +98,7 @@ export class ListReader {
     throw this.#pages.unreadable(this.#list.generation, Math.max(0, low - 1));
   }
 
-  /** The pages from that of one position to that of another one, in either direction. */
+  /** Yields the pages from the one with the position `first` to the one with `last`, forwards or backwards. */
   async *#walk(first: number, last: number): AsyncGenerator<Page> {
     const direction = last < first ? -1 : 1;
     let number = await this.find(first, last - first);
@@ -105,7 +114,11 @@ export class ListReader {
     }
   }
 
-  /** @param more about how many pages after this one will be needed; negative for pages before it */
+  /**
+   * Loads a page, and begins to load the pages that will probably be needed next.
+   *
+   * @param more about how many pages after this one will be needed; negative for pages before it
+   */
   #load(number: number, more: number): Promise<Page> {
     const { firstPage, generation, nextPage } = this.#list;
     const known = this.#loaded.get(number);
@@ -119,7 +132,7 @@ export class ListReader {
     for (let at = 0; at <= Math.max(0, count); at++) {
       const next = number + at * Math.sign(more);
       const page = this.#loaded.get(next) ?? this.#pages.read(generation, next);
-      // The reader gets the error if it comes to need this page.
+      // Mark a failed read ahead as handled. The reader gets the error if it comes to need this page.
       page.catch(() => {});
       this.#loaded.set(next, page);
     }
@@ -128,9 +141,10 @@ export class ListReader {
 }
 
 /**
- * Reads a span of a head. If pages are swept meanwhile, it goes on with the entries that the list still has.
+ * Yields the entries of a list in a range of positions, a page at a time. If pages are deleted meanwhile because the
+ * list was trimmed, it goes on with the entries that the list still has.
  *
- * @param current returns the present head
+ * @param current returns the present head of the list
  */
 export async function* readList(
   pages: Pages,

@@ -1,4 +1,7 @@
-/** The lists in which Rollcall keeps receipts and sends. Changes are allowed only inside an amendment. */
+/**
+ * Helpers for Rollcall's own lists, in which it keeps receipts and backlogs of sends. The functions that change a list
+ * may be called only inside `OutputGate.amend`, which gets the change committed.
+ */
 import type { Stored } from "../../kernel/index.js";
 import type { ListHead } from "../gate/section-forms.js";
 import type { Sections } from "../gate/sections.js";
@@ -19,7 +22,7 @@ export function readOwn(
   return readList(pages, headOf(sections, name), { from, to }, () => headOf(sections, name));
 }
 
-/** Undefined if the entry has been trimmed. */
+/** Reads one entry of one of Rollcall's own lists. Undefined if the entry has been trimmed. */
 export async function readEntry(
   pages: Pages,
   sections: Sections,

@@ -6,16 +6,19 @@ const MAX_BYTES = 8 * 1024 * 1024;
 interface CachedPage {
   readonly generation: string;
   readonly page: Promise<Page>;
-  /** 0 while the page loads. */
+  /** What the page counts towards the size of the cache. 0 while the page loads. */
   bytes: number;
 }
 
 const caches = new WeakMap<Pages, PageCache>();
 
-/** The pages that the followers of one type's lists have used last. Followers share each load. */
+/**
+ * Caches the pages that `followList` has read most recently, for all lists of one type. Followers that need the same
+ * page share one load.
+ */
 export class PageCache {
   readonly #pages: Pages;
-  /** The least recently used page is the first. */
+  /** The cached pages by generation and number, the least recently used page first. */
   readonly #cached = new Map<string, CachedPage>();
   #bytes = 0;
 

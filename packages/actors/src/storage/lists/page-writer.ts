@@ -4,20 +4,30 @@ import type { ListHead } from "../gate/section-forms.js";
 import { claimableUntil } from "./list-head.js";
 import type { ClaimedPage, Pages } from "./pages.js";
 
-/** If an actor commits at least this often, its pages wait so long for its next commit. In milliseconds. */
+/**
+ * An actor counts as busy if its commits are less than this far apart. The pages of its growing lists then wait up to
+ * this long for its next commit, to share that request. In milliseconds.
+ */
 const BUSY_MS = 20;
 
 /**
- * Makes the full pages of one instance durable. While a list keeps growing, its pages need hardly any request of their
- * own: their fencing loads are made in blocks, and they share a request with the next write of the record.
+ * Writes the full pages of one instance's lists to the store. While a list keeps growing, its pages need hardly any
+ * request of their own: their fencing loads are made in blocks, and their writes share a request with the next write of
+ * the record.
  */
 export class PageWriter {
   readonly #gate: OutputGate;
   readonly #pages: Pages;
   readonly #clock: Clock;
-  /** By the generation of each list that has got a page, the versions of its next pages from a fencing load. */
+  /**
+   * The pages that a fencing load has reserved for each list and that are not written yet, with their versions. By the
+   * generation of the list. A list with an entry here has got a page before, and counts as growing.
+   */
   readonly #claims = new Map<string, readonly ClaimedPage[]>();
-  /** By generation, the end of the full pages in the latest write of the record. */
+  /**
+   * The full pages in the latest write of the record: `ends` has the page number at which they end, by the generation
+   * of their list. Those pages may be written once `durable` has resolved.
+   */
   #sent: { readonly ends: ReadonlyMap<string, number>; readonly durable: Promise<void> } | undefined;
   #sentAt = -Infinity;
   #isBusy = false;
@@ -30,13 +40,17 @@ export class PageWriter {
     this.#clock = clock;
   }
 
-  /** The record has changes that its next write will take. */
+  /** Notes that the record is about to be written. Pages that wait to share that request may go ahead now. */
   writeIsDue(): void {
     this.#isWriteDue = true;
     this.#endWait();
   }
 
-  /** A write of the record is being taken. @param lists the lists that have full pages in that write */
+  /**
+   * Notes that a commit is taking a write of the record, which makes the boundaries of its full pages durable.
+   *
+   * @param lists the lists that have full pages in that write
+   */
   writing(lists: readonly ListHead[]): void {
     const now = this.#clock.now();
     this.#isBusy = now < this.#sentAt + BUSY_MS;
@@ -45,7 +59,7 @@ export class PageWriter {
     this.#sent = undefined;
     if (lists.length === 0) return;
     const durable = Promise.resolve().then(() => this.#gate.durable());
-    // `write` gets the error if it comes to need these pages.
+    // Mark a failure as handled here. `write` gets the error if it comes to need these pages.
     durable.catch(() => {});
     this.#sent = {
       ends: new Map(lists.map(({ full, generation, nextPage }) => [generation, nextPage + full.length])),
@@ -53,7 +67,11 @@ export class PageWriter {
     };
   }
 
-  /** Writes the first full pages of a list. @returns their number, and about their size */
+  /**
+   * Writes the first full pages of a list to the store.
+   *
+   * @returns how many pages were written, and about how many bytes they have
+   */
   async write(list: ListHead): Promise<{ readonly count: number; readonly bytes: number }> {
     const { generation, nextPage } = list;
     const count = await this.#committedPages(list);
@@ -65,13 +83,13 @@ export class PageWriter {
       claimed = claimed.concat(await this.#pages.claim({ generation, from: nextPage + claimed.length, to }));
     }
     if (isGrowing && this.#isBusy && !this.#isWriteDue) await this.#awaitWrite();
-    // Check the ownership between the fencing load and the commit. A later owner loads the pages before it deletes
-    // them, and so fences this commit, however late the commit arrives.
+    // Check that this instance still owns the actor, between the fencing load of the pages and their commit. A later
+    // owner loads the pages before it deletes them, and so fences this commit, however late the commit arrives.
     await this.#gate.owned();
     const bytes = await this.#pages.write(this.#gate.id.key, list, claimed.slice(0, count), isGrowing);
     if (bytes === undefined) {
-      // Try again without an error if the versions were from an earlier load: an empty record may be deleted at any
-      // time.
+      // The write was fenced. If the pages were reserved in an earlier step, try again without an error: a reserved
+      // page is an empty record, which may be deleted at any time.
       if (earlier?.length) return { count: 0, bytes: 0 };
       throw new Error("another request has claimed a page meanwhile");
     }
@@ -79,13 +97,17 @@ export class PageWriter {
     return { count, bytes };
   }
 
-  /** Forgets the page versions of all other lists. */
+  /** Forgets the reserved pages of all lists except the given ones, so that deleted lists leave nothing in memory. */
   keep(lists: Iterable<ListHead>): void {
     const kept = new Set(Array.from(lists, ({ generation }) => generation));
     for (const generation of this.#claims.keys()) if (!kept.has(generation)) this.#claims.delete(generation);
   }
 
-  /** Waits until the boundaries of some full pages are durable. @returns the number of those pages */
+  /**
+   * Waits until the record's commit has made the boundaries of some full pages durable, so they may be written.
+   *
+   * @returns the number of those pages
+   */
   async #committedPages({ full, generation, nextPage }: ListHead): Promise<number> {
     const sent = (this.#sent?.ends.get(generation) ?? 0) - nextPage;
     await (sent > 0 ? this.#sent?.durable : this.#gate.durable());

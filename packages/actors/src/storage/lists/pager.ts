@@ -9,27 +9,32 @@ import { ListReader } from "./list-reader.js";
 import { PageWriter } from "./page-writer.js";
 import type { Pages } from "./pages.js";
 
-/** Above this size of the lists in the record, calls wait until the full pages have left it. */
+/**
+ * If the lists take more than this many bytes of an actor's record, new calls wait until the full pages have been
+ * written and have left the record. So appends cannot outrun the store.
+ */
 const HOLD_BYTES = 512 * 1024;
-/** Number of pages of one list that a step rewrites. Full pages wait meanwhile. */
+/** The most pages of one list that one step rewrites for replaced entries. New full pages wait during that step. */
 const REWRITTEN_AT_ONCE = 32;
 
 export interface PagerContext {
   readonly gate: OutputGate;
   readonly pages: Pages;
   readonly clock: Clock;
-  /** Calls that were held may go on. */
+  /** Lets the mailbox go on with the calls that `Pager.holdsCalls` has held back. */
   readonly release: () => void;
   readonly onError: (error: unknown) => void;
 }
 
 /**
- * Moves the full pages of one instance out of its record, rewrites pages, and deletes dead ones. It does one at a time.
+ * The background task for the lists of one instance. It moves full pages out of the record, rewrites pages whose
+ * entries were replaced, and *sweeps*: it finds and deletes the pages of trimmed entries and of deleted lists. It does
+ * only one of these jobs at a time.
  */
 export class Pager implements BackgroundTask {
   readonly #context: PagerContext;
   readonly #sections: Sections;
-  /** The lists that the present sweep has still to look at. Undefined between two sweeps. */
+  /** The names of the lists in which the present sweep has still to look for unused pages. Undefined between sweeps. */
   #unswept: string[] | undefined;
   #isFailing = false;
   #writer: PageWriter | undefined;
@@ -39,22 +44,30 @@ export class Pager implements BackgroundTask {
     this.#sections = context.gate.contents.useSections();
   }
 
-  /** Whether calls wait for full pages to leave the record. False while the store refuses pages, so reads go on. */
+  /**
+   * Whether new calls have to wait until full pages have left the record, because the record has grown too large. False
+   * while writing pages fails, so that the actor can still be read.
+   */
   holdsCalls(): boolean {
     return this.#sections.lists.bytes > HOLD_BYTES && !this.#isFailing && this.#withFullPages().length > 0;
   }
 
-  /** The record has changes that its next write will take. */
+  /** Notes that the record is about to be written, so that pages can share that request. */
   writeIsDue(): void {
     this.#writer?.writeIsDue();
   }
 
-  /** Closes the long tails in the write that is being taken. @returns whether that write has full pages */
+  /**
+   * Turns long tails into full pages, just before a commit takes the record.
+   *
+   * @returns whether that commit has full pages, which have to be written afterwards
+   */
   beforeWrite(): boolean {
     const { lists } = this.#sections;
     const withPages: ListHead[] = [];
     for (const [name, before] of lists.sealed) {
-      // Skip a list that has a draft, which may have put other boundaries around the same entries.
+      // Leave a list alone if the draft has changed it. The draft may have put other page boundaries around the same
+      // entries.
       const list = hasLongTail(before) && !lists.before?.has(name) ? closed(before) : before;
       if (list !== before) lists.load(name, list);
       if (list.full.length > 0) withPages.push(list);
@@ -78,7 +91,7 @@ export class Pager implements BackgroundTask {
     const failure = written.find((result) => result.status === "rejected");
     this.#isFailing = failure !== undefined;
     this.#context.release();
-    // Sweep also after a failure, because the database may be full.
+    // Delete unused pages even if writing pages has failed, because the cause may be a full database.
     if (this.#unswept !== undefined) await this.#sweep();
     if (failure !== undefined) throw failure.reason;
     const rewrites = [...this.#sections.lists.sealed].flatMap(([name, list]) =>
@@ -113,7 +126,8 @@ export class Pager implements BackgroundTask {
     const positions = [...entries.keys()].filter((position) => position < paged).sort((one, other) => one - other);
     const reader = new ListReader(pages, list);
     await gate.durable();
-    // Of the pages with trimmed entries, the sweep leaves only the one that has the start of the list.
+    // Replacements of trimmed entries need a rewrite only in the page that has the start of the list. The sweep deletes
+    // all earlier pages.
     let doneUntil = start < paged ? 0 : paged;
     let count = 0;
     for (const position of positions) {
@@ -157,7 +171,7 @@ export class Pager implements BackgroundTask {
 
   async #delete(range: PageRange): Promise<void> {
     const { gate, pages } = this.#context;
-    // Wait until the dead range is durable. Until then, the next owner would need these pages.
+    // Delete the pages only when the record durably lists them as dead. Until then, the next owner would need them.
     await gate.durable();
     const rest = await pages.deleteSome(range);
     this.#writer?.keep(this.#sections.lists.sealed.values());
@@ -166,8 +180,8 @@ export class Pager implements BackgroundTask {
 }
 
 /**
- * Limits a change to one generation of a list. A call may have deleted the list meanwhile, and begun another one under
- * its name.
+ * Wraps a change of a list head, so that it applies only while the list has the same generation. A call may have
+ * deleted the list meanwhile, and begun another list under its name.
  */
 function ifSame({ generation }: ListHead, change: (list: ListHead) => ListHead) {
   return (now: ListHead | undefined) => (now?.generation === generation ? change(now) : now);

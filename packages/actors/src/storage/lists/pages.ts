@@ -7,21 +7,28 @@ import { SECTIONS_FORMAT } from "../gate/stored-state.js";
 import type { StoreQueue } from "../io/store-queue.js";
 import { writeOnce } from "../io/write-once.js";
 
-/** Number of pages that one step deletes. The step needs a fencing load of each. */
+/** The most pages that one background step deletes. The step needs a fencing load of each page. */
 const DELETED_AT_ONCE = 256;
 
-/** Up to this size, pages cost no more than the write of a record. */
+/**
+ * Pages of up to this total size may share a request with the commits of actors' records, because they cost no more
+ * than the write of a record. In bytes.
+ */
 const SMALL_BYTES = 16 * 1024;
 
 export type ClaimedPage = RecordId & { readonly version: number };
 
-/** Consecutive entries, and the position of the first one. */
+/** Consecutive entries of a list. `from` is the position of the first entry. */
 export interface Page {
   readonly from: number;
   readonly entries: readonly Stored[];
 }
 
-/** @param replaced entries by their positions */
+/**
+ * Returns a page with the entries that `replaceEntry` has changed in place of the original ones.
+ *
+ * @param replaced the new entries, by their positions in the list
+ */
 export function withReplaced(page: Page, replaced: ReadonlyMap<number, Stored>): Page {
   if (replaced.size === 0) return page;
   const entryAt = (entry: Stored, at: number) =>
@@ -33,21 +40,24 @@ export interface ListRules extends SharedRules {
   readonly pages: Pages;
 }
 
-/** The pages of the lists of one type. Each is an ordinary record, whose positions never change. */
+/**
+ * Reads, writes and deletes the pages of the lists of one type in the store. Each page is an ordinary record with
+ * consecutive entries, and the positions that a page covers never change.
+ */
 export class Pages {
   readonly #queue: StoreQueue;
   readonly #collection: string;
 
   /**
-   * @param collection that of the type. The pages sort after it, so that the export of an older release reads them
-   *   later
+   * @param collection the collection of the type's records. The collection of the pages sorts after it, so that the
+   *   export of an older release reads the pages later than the records
    */
   constructor(queue: StoreQueue, collection: string) {
     this.#queue = queue;
     this.#collection = `${collection}~pages`;
   }
 
-  /** @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
+  /** Loads one page of a list from the store. @throws ActorError `STORE_UNAVAILABLE` or `UNDECODABLE` */
   async read(generation: string, number: number): Promise<Page> {
     const [queue, id] = [this.#queue, this.#idOf(generation, number)];
     const record = await queue
@@ -68,10 +78,10 @@ export class Pages {
   }
 
   /**
-   * Writes the first full pages of a committed head.
+   * Writes the first full pages of a list, one for each element of `claimed`. The head has to be committed already.
    *
-   * @param mayShare whether small pages join the commits of records
-   * @returns the length of their states. Undefined if a write was fenced
+   * @param mayShare whether small pages may share a request with the commits of actors' records
+   * @returns the bytes of the written pages. Undefined if another load has fenced a write
    */
   async write(
     key: string,
@@ -108,7 +118,7 @@ export class Pages {
     return page.from + page.entries.length;
   }
 
-  /** Deletes the first pages of a range. @returns the rest */
+  /** Deletes the first pages of a range. @returns the range that is left, or undefined if all pages are deleted */
   async deleteSome(range: PageRange): Promise<PageRange | undefined> {
     const to = Math.min(range.to, range.from + DELETED_AT_ONCE);
     await this.#commit(await this.claim({ ...range, to }), []);
@@ -131,7 +141,11 @@ export class Pages {
       throw new Error("another request has claimed a page meanwhile");
   }
 
-  /** Deletes the pages that get no state. @returns false if a write was fenced */
+  /**
+   * Writes `states` to the pages that a fencing load has reserved, and deletes the pages that get no state.
+   *
+   * @returns false if another load has fenced a write
+   */
   async #tryCommit(claimed: readonly ClaimedPage[], states: readonly string[], isShared: boolean): Promise<boolean> {
     const writes = claimed.map((page, at) => {
       const state = states[at] ?? null;
@@ -150,7 +164,10 @@ export class Pages {
   }
 }
 
-/** Like `Promise.all`, but rejects only when all requests have ended, so that two attempts never meet in a queue. */
+/**
+ * Like `Promise.all`, but rejects only when all requests have ended. So a retry never meets a request of the failed
+ * attempt in the store's queue.
+ */
 async function all<Result>(requests: readonly Promise<Result>[]): Promise<Result[]> {
   await Promise.allSettled(requests);
   return await Promise.all(requests);
