@@ -1,7 +1,13 @@
-/** The size of the cache, which is outside the heap. It is enough for the most receipts that one actor can have. */
+/**
+ * The most bytes that a node spends on cached buckets of receipt indexes. The buckets are outside the heap. The size is
+ * enough for the most receipts that one actor can have.
+ */
 const MAX_BYTES = 40_000_000;
 
-/** The buckets of one index that are in memory, or their filters. By their positions. */
+/**
+ * The buckets of one actor's index of receipts that are in memory, or the Bloom filters of those buckets. By the
+ * position of the bucket in its list.
+ */
 export type Buckets = Map<number, DataView>;
 
 /** @internal */
@@ -12,7 +18,8 @@ declare module "../../kernel/index.js" {
 }
 
 /**
- * Bounds the buckets of all indexes of receipts on one node. The store has them too, so they never displace an entity.
+ * Limits the memory that the buckets of all receipt indexes on one node take, by evicting the oldest bucket. An evicted
+ * bucket can be loaded from the store again, so buckets never displace an entity from memory.
  */
 export class BucketCache {
   readonly #holders = new Map<DataView, readonly [Buckets, number]>();

@@ -1,12 +1,19 @@
-/** A Bloom filter with one hash. It spares about seven of eight new keys the search in each run. */
+/**
+ * A Bloom filter with one hash, over the fingerprints of idempotency keys. For about seven of eight new keys, it shows
+ * that the key has no receipt, which saves the search in each run of the index.
+ */
 import { ENTRY_BYTES, type Run } from "./fingerprints.js";
 
-/** Has at least a byte for each fingerprint. */
+/** The bits of a Bloom filter. A filter has at least one byte for each fingerprint that it contains. */
 export type Filter = DataView;
 
 const bitOf = (fingerprint: number, bytes: number) => Math.floor((fingerprint / 2 ** 32 + 0.5) * 8 * bytes);
 
-/** @param room the number of further fingerprints that it is made for */
+/**
+ * Builds a Bloom filter that contains all fingerprints of the given runs.
+ *
+ * @param room how many further fingerprints the filter has room for
+ */
 export function filterOf(runs: readonly Run[], room = 1): Filter {
   const bytes = runs.reduce((sum, { byteLength }) => sum + byteLength / ENTRY_BYTES, room);
   const filter = new DataView(new ArrayBuffer(bytes));

@@ -1,6 +1,12 @@
-/** The entries of the index of receipts; see docs/reference/stored-form.md. */
+/**
+ * The binary form of the index of receipts, which maps the fingerprint of an idempotency key (a short hash) to the
+ * position of its receipt. See docs/reference/stored-form.md.
+ */
 
-/** Fingerprints in ascending order. Each has four bytes, and two more for the offset of its receipt. */
+/**
+ * A sorted piece of the index of receipts. Each entry has four bytes for the fingerprint of an idempotency key, and two
+ * bytes for the position of its receipt modulo 65,536. The fingerprints are in ascending order.
+ */
 export type Run = DataView;
 
 export const ENTRY_BYTES = 6;
@@ -8,22 +14,33 @@ const OFFSETS = 2 ** 16;
 const BASE64URL = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 const DIGITS = Uint8Array.from({ length: 128 }, (_, code) => BASE64URL.indexOf(String.fromCharCode(code)));
 
-/** The first four bytes of the hash of an idempotency key. They are signed, so that V8 keeps them as small integers. */
+/**
+ * Returns the fingerprint by which the index finds a receipt: the first four bytes of the hash of its idempotency key.
+ * `key` is that hash in Base64url. The result is signed, so that V8 keeps it as a small integer.
+ */
 export function fingerprintOf(key: string): number {
   let bits = 0;
   for (let at = 0; at < 5; at++) bits = (bits << 6) | (DIGITS[key.charCodeAt(at)] ?? 0);
   return (bits << 2) | ((DIGITS[key.charCodeAt(5)] ?? 0) >> 4);
 }
 
-/** @param from the position of the first fingerprint */
+/**
+ * Builds a sorted run of the index from the fingerprints of consecutive receipts.
+ *
+ * @param from the position of the receipt that has the first fingerprint
+ */
 export function runOf(fingerprints: readonly number[], from: number): Run {
   return pack(fingerprints.map((fingerprint, at) => fingerprint * OFFSETS + ((from + at) % OFFSETS)));
 }
 
-/** @param buckets a power of two */
+/**
+ * Returns the number of the bucket that a fingerprint belongs to, from its lowest bits.
+ *
+ * @param buckets the number of buckets, a power of two
+ */
 export const bucketOf = (fingerprint: number, buckets: number): number => fingerprint & (buckets - 1);
 
-/** Sorts the entries of runs into one run for each bucket. */
+/** Splits the entries of several runs into buckets by their fingerprints. Returns one sorted run for each bucket. */
 export function partition(runs: Iterable<Run>, buckets: number): Run[] {
   const parts = Array.from({ length: buckets }, (): number[] => []);
   for (const run of runs) {
@@ -33,10 +50,14 @@ export function partition(runs: Iterable<Run>, buckets: number): Run[] {
   return parts.map(pack);
 }
 
-/** Adds the positions with a fingerprint to `found`. @param base the position that the offset 0 stands for */
+/**
+ * Searches a run for a fingerprint, and adds the positions of the matching receipts to `found`.
+ *
+ * @param base the position in the list of receipts that the offset 0 stands for
+ */
 export function search(run: Run, fingerprint: number, base: number, found: number[]): void {
   const length = run.byteLength;
-  // Hashes are spread evenly, so the entry is a few steps from this guess.
+  // Begin where the fingerprint should be. Hashes are spread evenly, so the entry is a few steps from this guess.
   let at = ENTRY_BYTES * Math.floor((fingerprint / 2 ** 32 + 0.5) * (length / ENTRY_BYTES));
   while (at > 0 && run.getInt32(at - ENTRY_BYTES) >= fingerprint) at -= ENTRY_BYTES;
   for (; at < length; at += ENTRY_BYTES) {
@@ -49,7 +70,7 @@ export function search(run: Run, fingerprint: number, base: number, found: numbe
 export const formatRun = ({ buffer, byteLength, byteOffset }: Run): string =>
   Buffer.from(buffer, byteOffset, byteLength).toString("base64");
 
-/** Undefined if the entry is damaged. */
+/** Decodes a run of the index from the Base64 string in which it is stored. Undefined if the string is damaged. */
 export function parseRun(entry: unknown): Run | undefined {
   if (typeof entry !== "string") return undefined;
   const run = Buffer.from(entry, "base64");

@@ -1,23 +1,32 @@
-/** The two lists that index the receipts of an actor. Their positions follow from those of the receipts. */
+/**
+ * The two lists in which an actor stores the index of its receipts: one list of runs, and one of buckets (see
+ * `ReceiptIndex`). The positions in both lists follow from the positions of the receipts.
+ */
 import { RECEIPTS, RESERVED, type Sections } from "../gate/sections.js";
 import { discardList, trimList } from "../lists/own-lists.js";
 
-/** Numbers of receipts. Each is part of the stored form. */
+/** The number of consecutive receipts that one sorted run of the index covers. It is part of the stored form. */
 export const RUN = 1_024;
+/** The number of consecutive receipts whose runs are sorted into buckets together. Part of the stored form. */
 export const SEGMENT = 65_536;
-/** A segment has as many buckets as it had runs. */
+/** The number of buckets into which a complete segment of the index is sorted: as many as it had runs. */
 export const BUCKETS: number = SEGMENT / RUN;
 
 const PREFIX = `${RESERVED}index `;
 
-/** @param generation that of the receipts, because an older node can delete them and leave the index */
+/**
+ * Returns the names of the two lists that index an actor's receipts.
+ *
+ * @param generation the generation of the list of receipts. It is part of the names, because an older node can delete
+ *   the receipts and leave their index behind
+ */
 export function indexNames(generation: string): { readonly runs: string; readonly buckets: string } {
   return { runs: `${PREFIX}runs ${generation}`, buckets: `${PREFIX}buckets ${generation}` };
 }
 
 export const firstBucketOf = (position: number): number => Math.floor(position / SEGMENT) * BUCKETS;
 
-/** The lists of an index that covers none of the present receipts. */
+/** Returns the names of the index lists that cover none of the present receipts, and so can be deleted. */
 export function staleIndexLists({ lists }: Sections): string[] {
   const { generation = "", start = 0 } = lists.now.get(RECEIPTS) ?? {};
   const { buckets, runs } = indexNames(generation);
@@ -25,7 +34,7 @@ export function staleIndexLists({ lists }: Sections): string[] {
   return [...lists.now.keys()].filter((name) => name.startsWith(PREFIX) && !kept.includes(name));
 }
 
-/** Removes what only expired receipts need. Only inside an amendment. */
+/** Removes the parts of the index that only expired receipts need. Call it only inside `OutputGate.amend`. */
 export function trimIndex(sections: Sections): void {
   const { generation = "", start = 0 } = sections.lists.now.get(RECEIPTS) ?? {};
   const { buckets, runs } = indexNames(generation);

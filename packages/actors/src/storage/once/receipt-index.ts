@@ -11,9 +11,9 @@ import { type Filter, filterOf, include, mayHave } from "./fingerprint-filter.js
 import { bucketOf, fingerprintOf, formatRun, parseRun, partition, type Run, runOf, search } from "./fingerprints.js";
 import { BUCKETS, firstBucketOf, indexNames, RUN, SEGMENT } from "./index-lists.js";
 
-/** The memory for a receipt of the present segment. */
+/** The bytes of memory that the index is assumed to take for each receipt of the present segment. */
 const RECEIPT_BYTES = 9;
-/** Fewer fingerprints are searched as fast as a filter. */
+/** The number of fingerprints from which a lookup asks a Bloom filter first. Fewer are searched just as fast. */
 const FILTERED_FROM = 64;
 
 export interface IndexRules extends ListRules {
@@ -22,31 +22,39 @@ export interface IndexRules extends ListRules {
 
 interface EarlierSegments {
   readonly buckets: Buckets;
-  /** Each covers one bucket of all segments, and has the position of the last of those buckets. */
+  /**
+   * Bloom filters that spare most new keys the search in earlier segments. Each filter covers the buckets with the same
+   * number in all segments, and is kept under the position of the last of those buckets.
+   */
   readonly filters: Buckets;
   readonly loads: Map<number, Promise<Run | undefined>>;
 }
 
 /**
- * Finds the receipts that may have a key, without loading all of them.
+ * Finds the positions of the receipts that may belong to an idempotency key, without loading all receipts.
  *
- * The fingerprints of consecutive receipts are stored as a sorted *run*. When a *segment* of runs is complete, it is
- * sorted into *buckets*. An instance loads the present segment, and a lookup needs one bucket of each earlier segment.
+ * The index has a *fingerprint* (a short hash) of each key. The fingerprints of 1,024 consecutive receipts are stored
+ * as a sorted *run*. When a *segment* of 64 runs is complete, it is sorted into *buckets* by fingerprint. An instance
+ * loads the runs of the present segment, and a lookup needs one bucket of each earlier segment.
  */
 export class ReceiptIndex {
   readonly #gate: OutputGate;
   readonly #rules: IndexRules;
   readonly #sections: Sections;
   readonly #names: ReturnType<typeof indexNames>;
-  /** The fingerprints that are in no run yet, and the position of the first one. */
+  /** The fingerprints of the newest receipts, which do not fill a run yet. In the order of the receipts. */
   #newest: number[] = [];
+  /** The position of the receipt that has the first fingerprint in `#newest`. */
   #from = 0;
   #runs: Run[] = [];
-  /** Covers the runs and the newest fingerprints. Undefined until a lookup needs it, and when it is full. */
+  /**
+   * A Bloom filter over the runs and the newest fingerprints, which spares most new keys the search. Undefined until a
+   * lookup needs it, and again when it is full, so that a larger one is built.
+   */
   #filter: Filter | undefined;
   #earlier: EarlierSegments | undefined;
 
-  /** The list of receipts has to exist. */
+  /** Creates an empty index for the receipts of an instance. The list of receipts has to exist already. */
   constructor(gate: OutputGate, rules: IndexRules) {
     this.#gate = gate;
     this.#rules = rules;
@@ -54,12 +62,15 @@ export class ReceiptIndex {
     this.#names = indexNames(headOf(this.#sections, RECEIPTS).generation);
   }
 
-  /** Also indexes the receipts that an older node has stored. The receipts must not change meanwhile. */
+  /**
+   * Loads the runs of the present segment, and indexes the receipts that follow the last run, including those that an
+   * older node has stored without an index. The receipts must not change meanwhile.
+   */
   async load(): Promise<void> {
     const [sections, { pages }, { runs }] = [this.#sections, this.#rules, this.#names];
     const from = Math.max(headOf(sections, runs).end * RUN, headOf(sections, RECEIPTS).start);
     this.#from = from - (from % RUN);
-    // Fill the places of expired receipts with zeros.
+    // Fill the places of expired receipts with zeros, because a run always begins at a multiple of `RUN`.
     this.#newest = Array.from({ length: from % RUN }, () => 0);
     for await (const page of readOwn(pages, sections, runs, 0, Infinity)) {
       for (const [at, entry] of page.entries.entries()) this.#runs.push(this.#parse(runs, page.from + at, entry));
@@ -69,7 +80,7 @@ export class ReceiptIndex {
     }
   }
 
-  /** Notes the key of the next receipt. */
+  /** Adds the key of a newly appended receipt to the index, and stores a run when one is complete. */
   add(key: string): void {
     const fingerprint = fingerprintOf(key);
     if (this.#filter !== undefined && this.#count < this.#filter.byteLength) include(this.#filter, fingerprint);
@@ -78,7 +89,10 @@ export class ReceiptIndex {
     this.#sections.indexBytes = this.#count * RECEIPT_BYTES;
   }
 
-  /** The positions of all receipts of a key, and rarely of other or expired receipts. In any order. */
+  /**
+   * Returns the positions at which a key may have receipts, in any order. They include all receipts of the key, and
+   * rarely receipts of other keys or expired ones. The result is a promise only if buckets have to be loaded.
+   */
   candidates(key: string): number[] | Promise<number[]> {
     const [fingerprint, newest] = [fingerprintOf(key), this.#newest];
     const found: number[] = [];
@@ -91,14 +105,14 @@ export class ReceiptIndex {
     return this.#from < SEGMENT ? found : this.#searchEarlier(fingerprint, found);
   }
 
-  /** Frees the buckets that have only receipts before a position. */
+  /** Frees the memory of the cached buckets and filters that cover only receipts before a position. */
   releaseBefore(position: number): void {
     if (this.#earlier === undefined) return;
     for (const each of [this.#earlier.buckets, this.#earlier.filters])
       this.#rules.buckets.removeBefore(each, firstBucketOf(position));
   }
 
-  /** The number of fingerprints in the present segment. */
+  /** The number of fingerprints that are not sorted into buckets yet: those in the runs, and the newest ones. */
   get #count(): number {
     return this.#runs.length * RUN + this.#newest.length;
   }
@@ -151,14 +165,14 @@ export class ReceiptIndex {
     this.#sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
   }
 
-  /** Appends a run as a page of its own, so that a reader finds it with one request. */
+  /** Appends a run or a bucket to its list as a page of its own, so that a reader finds it with one request. */
   #append(name: string, position: number, run: Run): void {
     const entry = sized(formatRun(run));
     const list = this.#sections.lists.now.get(name) ?? emptyList(this.#rules.newId(), position);
     this.#sections.lists.amend(name, () => closed(appended(list, entry, 1)), entry.bytes);
   }
 
-  /** Undefined if its receipts have expired meanwhile. */
+  /** Loads a bucket of an earlier segment into the cache. Undefined if its receipts have expired meanwhile. */
   #loadBucket(position: number): Promise<Run | undefined> {
     const { buckets, loads } = this.#useEarlier();
     const read = async () => {

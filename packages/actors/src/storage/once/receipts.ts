@@ -12,16 +12,24 @@ import { type IndexRules, ReceiptIndex } from "./receipt-index.js";
 import { KeyedMutex, runOnce } from "./run-once.js";
 import { interrupted, reviveError, storeError } from "./stored-errors.js";
 
-/** The most receipts of one actor. Bounds the pages that one lookup can need. */
+/** The most receipts of idempotency keys that one actor can have. It bounds the pages that one lookup can need. */
 export const MAX_RECEIPTS = 5_000_000;
-/** Larger outcomes have a list of their own, so that loading the keys does not load them. */
+/**
+ * The largest result or error that is stored inside its receipt, in bytes. Larger outcomes go to a list of their own,
+ * so that loading the keys of the receipts does not load them.
+ */
 const INLINE_BYTES = 96;
 const RESULTS = `${RESERVED}results`;
-/** Receipts expire in so many periods of their lifetime. */
+/**
+ * Receipts expire in groups, called periods. Each period gathers the receipts of `receiptLifetimeMs` divided by this
+ * number.
+ */
 const PERIODS = 4;
 
 /**
- * With `isApart`, the outcome is a position in the list of results. A later receipt of a key replaces an earlier one.
+ * The stored outcome of one call with an idempotency key. `key` is a hash of that key, and `call` a hash of the method
+ * and its arguments. With `isApart`, `outcome` is a position in the list of results. A later receipt of a key replaces
+ * an earlier one.
  */
 type Receipt = readonly [key: string, call: string, kind: "ok" | "error" | "begun", outcome: Stored, isApart?: true];
 
@@ -31,7 +39,18 @@ export interface ReceiptRules extends IndexRules {
 }
 
 /**
- * The outcomes of the calls with an idempotency key to one instance. They are a list, so a commit writes only its tail.
+ * Makes the calls with an idempotency key to one instance take effect only once.
+ *
+ * The problem: a caller that gets a timeout cannot know whether its call was handled, so it has to repeat the call. The
+ * idea: the actor stores a *receipt* with the outcome of each such call. A repetition finds the receipt, and gets the
+ * stored outcome without running the method.
+ *
+ * What has to stay true: a receipt is in the same commit as the writes of its call, so the store has both or neither. A
+ * method that commits early stores a receipt of the kind `begun` with that commit. A call that throws without having
+ * committed leaves no receipt, and can run again.
+ *
+ * The receipts are a list, so a commit writes only the newest ones. `runOnce` ties the receipts to the commits of the
+ * method, `ReceiptIndex` finds them without loading all, and `stored-errors.ts` converts errors.
  *
  * - A repetition waits for a first call that is still running. It can run after calls that were made later.
  * - The order of an object's fields does not matter when the arguments are compared.
@@ -46,9 +65,12 @@ export class Receipts {
   readonly #sections: Sections;
   readonly #onAppended: () => void;
   readonly #turns = new KeyedMutex();
-  /** Undefined without receipts, and until a call needs it. */
+  /** Finds the receipts of an idempotency key. Undefined while there are no receipts, and until a call needs it. */
   #index: ReceiptIndex | undefined;
-  /** The name of the period of the last receipt, which may have expired. */
+  /**
+   * The name of the period (a group of receipts that expire together) that got the last receipt. That period may have
+   * expired since.
+   */
   #latestPeriod: string | undefined;
   #lastLookup: Promise<void> | undefined;
   #loading: Promise<void> | undefined;
@@ -85,7 +107,10 @@ export class Receipts {
     return this.#loading === undefined ? take() : this.#loading.then(take, refuse);
   }
 
-  /** Removes a stale index after a load. An older node may have let receipts expire, and does not know their index. */
+  /**
+   * Called after the record is loaded. Removes an index whose receipts are gone: an older node may have let the
+   * receipts expire, and does not know their index.
+   */
   loaded(): void {
     if (this.#gate.failure === undefined && staleIndexLists(this.#sections).length > 0) this.#tidy();
   }
@@ -94,7 +119,7 @@ export class Receipts {
     this.#index?.releaseBefore(Infinity);
   }
 
-  /** Removes the expired receipts. Allowed only inside an amendment. */
+  /** Removes the expired receipts, with their results and their index. Call it only inside `OutputGate.amend`. */
   forgetExpired(): void {
     const sections = this.#sections;
     const { periods } = sections;
@@ -117,7 +142,10 @@ export class Receipts {
     this.#rules.countReceipts(this.#gate.name, this.#sections.receipts);
   }
 
-  /** Keeps a call of a reentrant actor from overtaking a call that waits for a page. */
+  /**
+   * Lets lookups of receipts end in the order in which they began. In a reentrant actor, a later call would otherwise
+   * overtake a call whose lookup waits for a page.
+   */
   #inOrder(lookup: Promise<Receipt | undefined>): Promise<Receipt | undefined> {
     const ordered = Promise.allSettled([this.#lastLookup, lookup]).then(() => lookup);
     const forget = () => {
@@ -215,7 +243,8 @@ export class Receipts {
   }
 
   /**
-   * The latest receipt of a key, with its outcome in place. Undefined if there is none, or it has expired meanwhile.
+   * Loads the latest receipt of a key from the positions that the index suggests, and also its outcome if that is
+   * stored apart. Undefined if the key has no receipt, or the receipt has expired meanwhile.
    */
   async #find(key: string, candidates: number[] | Promise<number[]>): Promise<Receipt | undefined> {
     const entry = (name: string, at: number) => readEntry(this.#rules.pages, this.#sections, name, at);
@@ -228,14 +257,17 @@ export class Receipts {
     return undefined;
   }
 
-  /** When a period expires. The time stays the same while the period fills, so that the alarm does not change. */
+  /**
+   * When the receipts of a period expire, in milliseconds since 1970. The time stays the same while the period gets
+   * more receipts, so that the stored alarm does not change with each call.
+   */
   #expiryOf({ lastAt, since }: Period): number {
     const { receiptLifetimeMs } = this.#rules;
     return Math.max(lastAt, since + receiptLifetimeMs / PERIODS) + receiptLifetimeMs;
   }
 }
 
-/** Turns an error in reading the receipts into a refusal, because the method has not begun. */
+/** Rethrows an error in reading the receipts as a refusal, which tells the caller that its method has not run. */
 function refuse(error: unknown): never {
   throw isActorError(error)
     ? new Refusal(error.code, `The idempotencyKey cannot be checked. ${error.message}`, error)

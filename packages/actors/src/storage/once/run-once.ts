@@ -1,16 +1,35 @@
 import type { Turn } from "../gate/turn.js";
 
-/** Notes in the record what has become of a method. Each note is in the same commit as the writes that it tells of. */
+/**
+ * The callbacks through which `runOnce` has the fate of a method noted in the record, as a receipt or in the cursor of
+ * a send. Each note is in the same commit as the writes that it tells of.
+ */
 export interface Outcomes {
-  /** The method commits early, and may never end. @param hasWritten false if it has only sent something or flushed */
+  /**
+   * Called when the method commits early, while it is still running. After a crash, this note is all that remains.
+   *
+   * @param hasWritten false if the method has written nothing, and has only made a call, published or flushed
+   */
   committing(hasWritten: boolean): void;
-  /** @returns the response @throws before it has noted anything, to fail the method */
+  /**
+   * Called when the method has returned, to note its success.
+   *
+   * @returns the response for the caller
+   * @throws to fail the method, but only before it has noted anything
+   */
   returned(result: unknown): unknown;
-  /** The writes of the method since its last commit are undone. @returns the response, or throws it */
+  /**
+   * Called when the method has thrown, after its writes since its last commit have been undone.
+   *
+   * @returns the response for the caller, unless it throws the error that the caller gets
+   */
   threw(error: unknown): unknown;
 }
 
-/** Runs a method that must not take effect twice. A synchronous method stays synchronous. */
+/**
+ * Runs a method that must not take effect twice, and lets `outcomes` note each early commit, the result or the error
+ * together with the method's writes. A synchronous method stays synchronous.
+ */
 export function runOnce(turn: Turn, run: () => unknown, outcomes: Outcomes): unknown {
   const fail = (error: unknown) => {
     turn.watchCommits(undefined);
@@ -38,7 +57,10 @@ export function runOnce(turn: Turn, run: () => unknown, outcomes: Outcomes): unk
   return result instanceof Promise ? result.then(succeed, fail) : succeed(result);
 }
 
-/** Lets the calls of a reentrant actor take turns if they have the same key. */
+/**
+ * Runs functions with the same key one after the other. In a reentrant actor, this keeps calls with the same
+ * idempotency key, or sends of the same channel, from overlapping.
+ */
 export class KeyedMutex {
   readonly #last = new Map<string, Promise<void>>();
 

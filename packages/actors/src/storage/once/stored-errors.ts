@@ -1,4 +1,4 @@
-/** Errors in a record, in the form that they have on the wire. */
+/** Stores the errors of receipts and of rejected sends in a record, in the form that they have on the wire. */
 import {
   type ActorErrorCode,
   Refusal,
@@ -10,10 +10,13 @@ import {
 } from "../../kernel/index.js";
 import { decode, type SharedRules, sized } from "../gate/section-values.js";
 
-/** A larger error keeps only its name and the beginning of its message. */
+/**
+ * The size limits of a stored error. An error of more than `bytes` keeps only its name and the first `characters` of
+ * its message.
+ */
 const MAX = { bytes: 8_192, characters: 1_000 };
 
-/** Never throws. */
+/** Converts a thrown value to its stored form. Never throws: an error that does not fit is stored in a short form. */
 export function storeError({ maxDepth, wire }: SharedRules, thrown: unknown): Stored {
   try {
     const { bytes, stored } = sized(toStored(wire, toFailure(thrown, wire.types, false).slice(0, 6), maxDepth));
@@ -34,7 +37,10 @@ export function reviveError(rules: SharedRules, actor: string, stored: Stored): 
   return Object.assign(new Error(message), fields, { name }, code !== undefined && { code });
 }
 
-/** Stands for the outcome of a method from its first early commit until its end. */
+/**
+ * Creates the error for a method that has committed early and has never ended, as after a crash. It stands for the
+ * outcome of the method from the first early commit until the method's end.
+ */
 export function interrupted(actor: string, method: string): Refusal {
   const what = `${method} of ${titleOf(actor)} was interrupted after it had committed early, so it does not run again`;
   const advice = "To avoid early commits, give lookups the option readOnly, and make other calls with storage.send()";
