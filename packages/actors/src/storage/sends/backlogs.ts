@@ -10,9 +10,12 @@ import { discardList, headOf, readOwn, trimList } from "../lists/own-lists.js";
 import type { ListRules } from "../lists/pages.js";
 import { bytesOfQueue, enqueued, IN_RECORD, lengthOfBacklog, needsOwnBacklog, SHARES } from "./send-places.js";
 
-/** Sends enter the record while fewer deliveries, and fewer compensations, wait for their first outcome. */
+/**
+ * Limits how fast a backlog is emptied. Its sends enter the record only while fewer than this many deliveries, and
+ * fewer than this many calls of `onSendFailed`, wait for the outcome of their first attempt.
+ */
 const UNDER_WAY = IN_RECORD.channels / 2;
-/** Number of sends with which a channel begins. Its delivery fetches the others. */
+/** How many sends move from a receiver's backlog into a new channel. The delivery fetches the further sends itself. */
 const FIRST_SENDS = 4;
 
 export interface BacklogRules extends ListRules {
@@ -25,9 +28,10 @@ interface Taken {
 }
 
 /**
- * Moves the sends of one instance from its backlogs towards its channels. A send leaves one place and enters the next
- * in one amendment. While a backlog exists, a draft changes no later place, so the amendment is right with and without
- * it.
+ * Moves the sends of one instance from its *backlogs* (lists of the sends that did not fit into the record) towards its
+ * channels, from which they are delivered. A send leaves one place and enters the next in one amendment, so it is never
+ * lost or doubled. While a backlog exists, new sends join that backlog and no later place, so the amendment is right
+ * whether the draft is sealed or undone.
  *
  * There is a backlog for each busy receiver, and one for each type of entities with many receivers. `rollcall entity`
  * shows the latter as a list, such as `sends to feed "*"`.
@@ -50,14 +54,14 @@ export class Backlogs {
     this.#onAmended = onAmended;
   }
 
-  /** Lengthens the queue of a channel, as far as the record has room. */
+  /** Moves sends from a receiver's backlog into its channel, up to `length` queued sends, if the record has room. */
   async fill(to: string, length: number): Promise<void> {
     const channel = this.#sections.sends.sealedOf(to);
     const [missing, room] = [length - (channel?.queue.length ?? 0), this.#stepBytes - bytesOfQueue(channel)];
     if (missing > 0 && room > 0 && !this.#isCrowded()) await this.#move(to, missing, room);
   }
 
-  /** Begins the channels for a backlog, and deletes the backlog when it is empty. */
+  /** Returns the background task that begins channels for the sends of a backlog, and deletes the emptied backlog. */
   taskOf(address: string): BackgroundTask {
     return {
       isDue: () => this.#isDue(address),
@@ -66,7 +70,7 @@ export class Backlogs {
         await this.#gate.durable();
       },
       failed: (err) => {
-        // Do not warn during an outage, which has its own report.
+        // Do not warn during an outage of the store, because the outage is reported already.
         if (this.#gate.queue?.problem !== undefined) return;
         this.#rules.warn(this.#gate.name, "cannot load a backlog of sends, and tries again", {
           to: titleOf(address),
@@ -85,21 +89,26 @@ export class Backlogs {
     if (lengthOfBacklog(this.#sections, address) === 0) return this.#isSpent(address);
     if (sends.sealedOf(address) !== undefined) return false;
     const channels = isTypeAddress(address) ? [...sends.sealed].filter(([to]) => covers(address, to)) : [];
-    // Receivers that fail do not count, so that they hold up no other receiver.
+    // Wait while too many channels are in their first attempt. Receivers that fail do not count, so that they hold up
+    // no other receiver.
     if (channels.filter(([, { queue }]) => queue[0]?.attempts === undefined).length >= UNDER_WAY) return false;
     if (!this.#isCrowded() && lists.bytes < MAX_UNPAGED_BYTES) return true;
-    // In a crowded record, go on only if no channel and no rejected send belongs to this backlog.
+    // The record is full. Go on only if none of its channels and rejected sends belongs to this backlog, so that other
+    // receivers cannot block this backlog.
     return channels.length === 0 && ![...rejected.now.values()].some(({ to }) => covers(address, to));
   }
 
-  /** Whether the record has no room for more sends. Leaves one share of the room for the sends of `onSendFailed`. */
+  /**
+   * Whether no more sends should enter the record: it is nearly full, or too many rejected sends wait for their first
+   * `onSendFailed`. One share of the room stays free for the sends that `onSendFailed` makes.
+   */
   #isCrowded(): boolean {
     const { rejected, sends } = this.#sections;
     if (sends.bytes + rejected.bytes >= (SHARES - 1) * this.#rules.maxBytes) return true;
     return [...rejected.now.values()].filter(({ attempts }) => attempts === undefined).length >= UNDER_WAY;
   }
 
-  /** Whether a backlog exists and is empty, also in the draft. */
+  /** Whether a backlog exists but has no sends left, not even in the draft, so that it can be deleted. */
   #isSpent(address: string): boolean {
     const list = this.#sections.lists.now.get(backlogOf(address));
     return list !== undefined && list.start === list.end;
@@ -147,7 +156,10 @@ export class Backlogs {
     return taken;
   }
 
-  /** Throws if an entry is damaged, because such a send in a channel would make the whole record unreadable. */
+  /**
+   * Returns an entry of a backlog as a send, and throws if the entry is damaged. A damaged send in a channel would make
+   * the whole record unreadable.
+   */
   #checked(address: string, entry: unknown): WaitingSend {
     const send = entry as WaitingSend;
     if (isSend(send) && isTypeAddress(address) === (typeof send.key === "string")) return send;

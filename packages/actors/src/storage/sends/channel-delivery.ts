@@ -26,11 +26,20 @@ import type { RetryRules, SendWork } from "./send-attempts.js";
 import { lengthOfBacklog } from "./send-places.js";
 import { pendingSends, type StuckSends } from "./stuck-sends.js";
 
-/** Number of sends to one receiver that are under way together: at first, and at most. */
+/**
+ * The size of the window: how many sends to one receiver are in flight together. A delivery begins with `first`, and
+ * adapts the window to the receiver's speed, up to `most`.
+ */
 const WINDOW = { first: 4, most: 1_024 };
-/** The window shrinks if the receiver needs longer for it, because its other calls wait meanwhile. In milliseconds. */
+/**
+ * How long a receiver should need for one window of sends, in milliseconds. If it needs longer, the window shrinks,
+ * because the receiver's other calls wait meanwhile.
+ */
 const WINDOW_MS = 100;
-/** The same for the windows of all senders together, whose sends would otherwise time out in the mailbox. */
+/**
+ * How long a receiver should need for the windows of all senders of one type and node together, in milliseconds. With
+ * larger windows, their sends would time out in the receiver's mailbox.
+ */
 const ALL_WINDOWS_MS = 500;
 
 export interface SendRules extends RetryRules {
@@ -38,18 +47,24 @@ export interface SendRules extends RetryRules {
   readonly stuck: StuckSends;
   readonly mailboxes: MailboxShares;
   readonly callTimeoutMs: number;
-  /** @throws ActorError if this node cannot call the type */
+  /** Returns the object through which this node calls a receiver. @throws ActorError if it cannot call that type */
   targetOf(receiver: string): Target;
   warn(actor: string, message: string, details: object): void;
 }
 
-/** Asks for a ticket, or closes a channel. Interceptors do not see that, because no method of the program runs. */
+/**
+ * Makes a control call to a receiver: asks for a ticket if `closes` is null, and otherwise closes that channel.
+ * Interceptors do not see the call, because no method of the program runs.
+ */
 function control(target: Target, closes: string | null, name = "a send"): Promise<unknown> {
   const options: SendOptions = { once: { closes } };
   return target.call(name, [], options, {} as ActorCall);
 }
 
-/** Delivers the sends of one instance to one receiver. */
+/**
+ * Delivers the stored sends of one instance to one receiver, in order. Each attempt sends a window of them as calls,
+ * and removes the sends that the receiver has handled or rejected from the channel.
+ */
 export class ChannelDelivery implements SendWork {
   readonly kind: string;
   readonly target: string;
@@ -58,9 +73,12 @@ export class ChannelDelivery implements SendWork {
   readonly #backlogs: Backlogs;
   readonly #onAmended: () => void;
   #ticket: Ticket | undefined;
-  /** The instance of the receiver at which the next send has timed out. */
+  /**
+   * The id of the receiver's instance at which the oldest pending send has timed out. If the same instance responds
+   * later, the receiver was slow and has not crashed.
+   */
   #timedOutAt: string | undefined;
-  /** Whether the last attempt has failed in the call of a send, and not before that call. */
+  /** Whether the last attempt has failed in the call that delivers a send, and not earlier, as in getting a ticket. */
   #hasCallFailed = false;
   #window = WINDOW.first;
 
@@ -101,7 +119,8 @@ export class ChannelDelivery implements SendWork {
     const channel = this.#channel() as Channel;
     // Keep one send back while there is a backlog. A channel that runs empty ends, and the next one begins slowly.
     if (this.#backlog > 0) this.#window = Math.max(1, Math.min(this.#window, channel.queue.length - 1));
-    // Confirm the ownership and the pending sends only after getting the ticket: see `Receiver`.
+    // Confirm that this instance still owns its record, and that the sends are durable. This has to follow getting the
+    // ticket, so that a late copy of a send cannot open a closed channel again. See `Receiver`.
     await this.#gate.durable();
     const results = await this.#send(target, channel, this.#ticket);
     const responses: SendResponse[] = [];
@@ -126,9 +145,9 @@ export class ChannelDelivery implements SendWork {
   }
 
   /**
-   * Whether the receiver may have crashed during the attempt. A timeout counts, because a crash that is noticed late
-   * looks like one. It does not count if the receiver has survived an earlier timeout, or without a ticket, when no
-   * send was under way.
+   * Whether the receiver may have crashed during the failed attempt. A timeout counts, because a crash that is noticed
+   * late looks like a timeout. But a timeout does not count if the receiver has survived an earlier one, or if there is
+   * no ticket yet, because then no send was in flight.
    */
   isInterruption(error: unknown): boolean {
     if (!isActorError(error) || isSafeToRepeat(error) || isPassedOn(error)) return false;
@@ -138,7 +157,7 @@ export class ChannelDelivery implements SendWork {
     return !isSlow;
   }
 
-  /** Whether the receiver has survived an attempt that timed out. */
+  /** Whether the receiver is merely slow: the instance at which an earlier attempt timed out is still running. */
   get #isSlow(): boolean {
     return this.#ticket !== undefined && this.#ticket[0] === this.#timedOutAt;
   }
@@ -187,7 +206,10 @@ export class ChannelDelivery implements SendWork {
     return results;
   }
 
-  /** A send counts as one call when its outcome is known. A rejection travels as a result, but is an error. */
+  /**
+   * Counts a send in the metrics as one call, now that its outcome is known. A rejection travels as a result, but
+   * counts as an error.
+   */
   #count(target: Target, { method }: Send, response: SendResponse): void {
     const tally = target.tallyOf?.(method);
     if (typeof response === "object") tally?.failed(this.target, this.#errorOf(response), false);
@@ -206,7 +228,7 @@ export class ChannelDelivery implements SendWork {
     const to = this.target;
     this.#timedOutAt = undefined;
     const isOver = this.#channel()?.queue.length === responses.length;
-    // Sends that are only in the draft get a new channel.
+    // If the sealed queue is empty now, the channel ends. Sends that are only in the draft then get a new channel.
     const next = isOver ? { id: this.#rules.newId(), done: 0 } : { id, done: done + responses.length };
     this.#gate.amend(({ closing, rejected, sends }) => {
       sends.amend(to, (channel) => {
@@ -229,7 +251,10 @@ export class ChannelDelivery implements SendWork {
   }
 }
 
-/** Tells a receiver that it can forget a channel. */
+/**
+ * Returns the background task that tells a receiver that a channel has ended, so that the receiver can delete its
+ * cursor for the channel.
+ */
 export function channelClosing(gate: OutputGate, rules: SendRules, id: string, to: string): BackgroundTask {
   const { closing } = gate.contents.useSections();
   let failures = 0;
@@ -237,7 +262,8 @@ export function channelClosing(gate: OutputGate, rules: SendRules, id: string, t
     lastPauseMs: LAST_RETRY_MS,
     isDue: () => closing.now.has(id),
     async step() {
-      // Wait until the end of the channel is durable. Until then, the next instance would repeat its sends.
+      // Tell the receiver only when the end of the channel is durable. Until then, the sender's next instance would
+      // repeat the sends, and the receiver would need its cursor to drop them.
       await gate.durable();
       await control(rules.targetOf(to), id);
       gate.amend(() => closing.amend(id, () => undefined));

@@ -19,14 +19,20 @@ import type { SendRules } from "./channel-delivery.js";
 import type { SendWork } from "./send-attempts.js";
 import { pendingSends, STUCK_MS } from "./stuck-sends.js";
 
-/** Passes a rejected send to `onSendFailed`. The send leaves the record with the last commit of that hook. */
+/**
+ * Passes one send that its receiver has rejected to the sender's `onSendFailed`, which can compensate for it. The send
+ * leaves the record with the last commit of that hook.
+ */
 export class Compensation implements SendWork {
   readonly kind = "compensations";
   readonly #gate: OutputGate;
   readonly #cell: ActorCell;
   readonly #rules: SendRules;
   readonly #id: string;
-  /** Set once the present attempt has called the hook. See `HungTasks.begin`. */
+  /**
+   * Tells `HungTasks` that the hook has ended. Set once the present attempt has called the hook, so it also shows
+   * whether an error comes from the hook.
+   */
   #ended: ((isDone: boolean) => void) | undefined;
 
   constructor(gate: OutputGate, cell: ActorCell, rules: SendRules, id: string) {
@@ -94,7 +100,7 @@ export class Compensation implements SendWork {
   #call(actor: Behaviour, send: RejectedSend): unknown {
     const { isPartial, method, to } = send;
     const error = reviveError(this.#rules, to, send.error);
-    // Call `onSendFailed` no second time once it has committed writes, because it could repeat them.
+    // Do not call `onSendFailed` again once it has committed writes, because it could repeat those writes.
     const hook = send.isBegun ? "onCompensationInterrupted" : "onSendFailed";
     if (actor[hook] === undefined) {
       const what = send.isBegun
@@ -116,7 +122,7 @@ export class Compensation implements SendWork {
     if (err !== undefined) this.#rules.warn(name, message, { to: titleOf(to), method, err });
     const same: RejectedSend[] = [];
     for (const other of contents.useSections().rejected.now.values()) {
-      // The oldest rejection of a receiver reports for all of them.
+      // Report only if this send is the oldest rejected send to its receiver. That one report covers all of them.
       if (other.to === to && same.push(other) === 1 && other !== send) return;
     }
     this.#rules.stuck.failed(name, pendingSends(to, same, true), err, attempts?.nextAt);

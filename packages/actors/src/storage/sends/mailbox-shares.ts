@@ -1,6 +1,6 @@
 /**
- * Divides the mailbox of a receiver among the senders of one type and node, because a send that finds it full has to
- * back off.
+ * Divides the mailbox of a receiver among the senders of one type on this node, so that together they do not fill it. A
+ * send that finds the mailbox full has to back off.
  */
 export class MailboxShares {
   readonly #room: number;
@@ -11,7 +11,7 @@ export class MailboxShares {
     this.#room = mailboxSize / 4;
   }
 
-  /** Counts a sender while it delivers. */
+  /** Runs a delivery, and counts its sender among the active senders to this receiver until the delivery ends. */
   async during(receiver: string, deliver: () => Promise<void>): Promise<void> {
     this.#count(receiver, 1);
     try {
@@ -21,7 +21,7 @@ export class MailboxShares {
     }
   }
 
-  /** The number of sends that one sender may have under way. */
+  /** How many sends one sender may have in flight to this receiver: an equal share for each active sender. */
   shareOf(receiver: string): number {
     return Math.ceil(this.#room / this.sendersOf(receiver));
   }

@@ -16,7 +16,10 @@ import type { Turn } from "../gate/turn.js";
 import { KeyedMutex, runOnce } from "../once/run-once.js";
 import { interrupted, reviveError, storeError } from "../once/stored-errors.js";
 
-/** How long a closed channel stays in memory, in milliseconds. A shorter time would only make more tickets invalid. */
+/**
+ * How long a receiver remembers that a channel was closed, so that it can refuse late copies of its sends. In
+ * milliseconds. A shorter time would be safe too, and would only make more tickets invalid.
+ */
 const REMEMBER_MS = 10_000;
 
 export interface ReceiverRules extends SharedRules {
@@ -24,24 +27,30 @@ export interface ReceiverRules extends SharedRules {
   readonly hungTasks: HungTasks;
 }
 
-/** `again`: the ticket is out of date, or an earlier send of the channel is missing. */
+/**
+ * What a receiver responds to a send: `done` if the send has taken effect, or the rejection if its method has failed.
+ * `again` asks the sender to repeat the send, because the ticket is out of date, or an earlier send of the channel is
+ * missing.
+ */
 export type SendResponse = "done" | "again" | Rejection;
 
 /**
- * Lets each send to one instance take effect once, and in order. The record has a cursor for each open channel, until
- * the sender closes the channel.
+ * The receiving side of sends: lets each send to one instance take effect once, and in order. For each open channel,
+ * the record has a *cursor* with the number of the last send that was handled. The cursor is deleted when the sender
+ * closes the channel.
  *
- * A copy of a send can arrive even later, from a sender that was paused. So only a send with a valid *ticket* opens a
- * channel. A sender gets its ticket before it confirms that it owns its record and that the send is pending. The
- * channel is therefore closed later: by this instance, which remembers that, or by another instance, which refuses the
- * ticket.
+ * A copy of a send can arrive even after that, from a sender that was paused, and must not open the channel again. So
+ * only a send with a valid *ticket* opens a channel. A ticket names this instance, and how many channels it has closed
+ * so far. A sender gets its ticket before it confirms that it owns its record and that the send is pending. The channel
+ * is therefore closed after the ticket was issued: by this instance, which remembers that, or by another instance,
+ * which refuses the ticket.
  */
 export class Receiver {
   readonly #gate: OutputGate;
   readonly #rules: ReceiverRules;
   readonly #id: string;
   readonly #turns = new KeyedMutex();
-  /** When the latest channels were closed, and how many earlier ones there were. */
+  /** The channels that were closed recently, each with its time. `#forgotten` counts those that were closed earlier. */
   readonly #closed = new Map<string, number>();
   #forgotten = 0;
 
@@ -71,7 +80,8 @@ export class Receiver {
     const { channel, done, number } = sent;
     return this.#turns.take(channel, () => {
       const cursor = this.#cursorOf(channel);
-      // A receiver that was erased goes on where the sender is.
+      // Skip the sends that the sender knows as done. So a receiver that was erased, and has lost its cursor, goes on
+      // where the sender is.
       const last = Math.max(cursor?.last ?? 0, done);
       if ((cursor === undefined && !this.#mayOpen(sent)) || number > last + 1) return "again";
       return number <= last ? (cursor?.rejected[number] ?? "done") : this.#run(turn, sent, method, run);
@@ -135,9 +145,10 @@ function paused(actor: string, method: string, pauseMs: number): ActorError {
 }
 
 /**
- * Aborts and the errors of Rollcall are no decision of the receiver, also if another actor has passed them on: a queue
- * can empty, a node can come back, and a deploy can bring the method. A schema that refuses arguments is such a
- * decision, and so is Rollcall's refusal of a name, a key or a value.
+ * Whether an error comes from an abort or from Rollcall, so that the send is repeated and not rejected. Such an error
+ * is no decision of the receiver, even if another actor has passed it on: a queue can empty, a node can come back, and
+ * a deploy can bring the method. But a schema that refuses arguments is such a decision, and so is Rollcall's refusal
+ * of a name, a key or a value.
  */
 function isOfRuntime(thrown: unknown): boolean {
   if (isBadInput(thrown)) return false;

@@ -6,33 +6,45 @@ import type { Send } from "../gate/section-forms.js";
 import type { SharedRules } from "../gate/section-values.js";
 import { RESUME_MS } from "./sender.js";
 
-/** A retry is rounded down to this part of its pause, so that the retries of one record share their commits. */
+/**
+ * The time of a send's retry is rounded down to a multiple of this fraction of its pause. So the retries of one actor
+ * fall on the same times, and share their commits.
+ */
 const ROUNDING = 1 / 8;
-/** For the same reason, the jitter of a retry has only so many values, or up to twice as many. */
+/**
+ * The number of different values that the jitter of a retry can have, or up to twice as many. With few values, the
+ * retries of one actor still share their commits.
+ */
 const JITTER_STEPS = 8;
 
 export interface RetryRules extends SharedRules {
   readonly random: Random;
-  /** See `WorkLimit.run`. */
+  /** Runs a task when the node's limit on background work (`maxBackgroundTasks`) has room. See `WorkLimit.run`. */
   limit(kind: string, task: Task, target?: string): void;
 }
 
-/** The deliveries to one receiver, or the compensation of one send. */
+/**
+ * Work that `SendAttempts` repeats until it succeeds: delivering the sends to one receiver, or calling `onSendFailed`
+ * for one rejected send.
+ */
 export interface SendWork {
-  /** Names its lane in the node's limit. */
+  /** The kind of work, such as `compensations`. Each kind has its own queue in the node's limit on background work. */
   readonly kind: string;
-  /** The actor that the work waits for, unless that is the sender itself. */
+  /** The name of the receiver that the work waits for. Undefined if the work runs in the sender itself. */
   readonly target?: string;
-  /** The send whose turn it is. Undefined if the work is done. */
+  /** Returns the send that the next attempt is for. Undefined if the work is done. */
   next(): Send | undefined;
-  /** Stores the attempts in the send that `next` returns. */
+  /** Writes the count of attempts and the time of the next attempt into the stored send that `next` returns. */
   note(attempts: Attempts): void;
-  /** A pause besides the stored one, in milliseconds. */
+  /** How long the next attempt has to wait for a reason other than the stored backoff, in milliseconds. */
   pauseMs?(): number;
   attempt(): Promise<void>;
-  /** Whether an error of `attempt` comes from the handler, which therefore has not ended its process. */
+  /**
+   * Whether an error of `attempt` was thrown by the program's handler. That proves that the handler has not crashed its
+   * process.
+   */
   isThrown(error: unknown): boolean;
-  /** Whether an error of `attempt` leaves open that the handler has ended its process. */
+  /** Whether an error of `attempt` may mean that the handler has crashed its process, which needs a longer backoff. */
   isInterruption?(error: unknown): boolean;
   report(error: unknown): void;
 }
@@ -54,7 +66,10 @@ export class SendAttempts {
   readonly #gate: OutputGate;
   readonly #rules: RetryRules;
   readonly #loaded = new WeakSet<Send>();
-  /** By their stored form, the attempts that are under way. The function stores that the attempt has failed. */
+  /**
+   * The retries in progress, by the object that the record has for them. Each function stores its attempt as failed, in
+   * case the instance stops first.
+   */
   readonly #running = new Map<Attempts, () => void>();
   #isStopping = false;
 
@@ -72,15 +87,18 @@ export class SendAttempts {
     for (const send of this.#sends()) this.#loaded.add(send);
   }
 
-  /** When the first pause ends, in milliseconds since 1970. 0 if a send does not pause. */
+  /** When the earliest backoff of a send ends, in milliseconds since 1970. 0 if some send is in no backoff. */
   pausedUntil(): number {
     const endOf = ({ attempts }: Send) => (attempts === undefined || this.#running.has(attempts) ? 0 : attempts.nextAt);
     const sends = this.#sends();
-    // Without a channel, a backlog is about to begin one.
+    // If the record has no sends, they are all in a backlog, which is about to begin a channel. So nothing pauses.
     return sends.length === 0 ? 0 : sends.reduce((first, send) => Math.min(first, endOf(send)), Infinity);
   }
 
-  /** Stores the running attempts as failed at an orderly stop, so that the next instance does not count crashes. */
+  /**
+   * Stores the retries in progress as failed when the instance stops in good order, so that the next instance does not
+   * count them as crashes.
+   */
   withdraw(): void {
     this.#isStopping = true;
     for (const fail of this.#running.values()) fail();
@@ -108,7 +126,10 @@ export class SendAttempts {
     return [...Array.from(sends.sealed.values(), ({ queue }) => queue[0] as Send), ...rejected.now.values()];
   }
 
-  /** Rejects only if the attempt cannot be stored. */
+  /**
+   * Makes one attempt of a delivery or compensation. If the attempt fails, this stores the backoff and reports the
+   * error. Rejects only if the attempt cannot be stored.
+   */
   async #attempt(work: SendWork): Promise<void> {
     const [gate, { clock, random }, send] = [this.#gate, this.#rules, work.next()];
     if (send === undefined || this.#isStopping || gate.failure !== undefined) return;
@@ -144,7 +165,7 @@ export class SendAttempts {
     const [now, pauseMs] = [wallTime(this.#rules.clock), afterFailure(failures)];
     // Add jitter, so that two receivers that have timed out waiting for each other do not meet again.
     const rangeMs = Math.min(now - begunAt, pauseMs) / 2;
-    // A power of two, so that attempts of a similar length have the same steps.
+    // Make the step of the jitter a power of two, so that attempts of a similar length get the same steps.
     const stepMs = 2 ** Math.floor(Math.log2(Math.max(1, rangeMs / JITTER_STEPS)));
     const jitterMs = stepMs * Math.floor((rangeMs * this.#rules.random()) / stepMs);
     return Math.round(now - (now % (pauseMs * ROUNDING)) + pauseMs + jitterMs);

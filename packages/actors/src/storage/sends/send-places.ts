@@ -1,16 +1,25 @@
 /**
- * Where a send waits. It moves from the backlog of its receiver's type to the backlog of its receiver, and from there
- * to the channel. A send skips a backlog only if that backlog does not exist, so it overtakes no earlier send.
+ * Decides where in the sender's storage a send waits for its delivery. A send moves from the backlog of its receiver's
+ * type to the backlog of its receiver, and from there to the channel in the record. A send skips a backlog only if that
+ * backlog does not exist, so it overtakes no earlier send.
  */
 import { backlogOf, typeAddressOf } from "../gate/backlog-names.js";
 import type { Channel, Send } from "../gate/section-forms.js";
 import type { Sections } from "../gate/sections.js";
 
-/** Each commit writes the channels, so backlogs begin at these sizes: of one channel, and of all. */
+/**
+ * Once the sends to one receiver take this many bytes of the record, new sends go to that receiver's backlog, because
+ * each commit writes all sends in the record.
+ */
 const QUEUE_BYTES = 4_096;
+/**
+ * Once a record has this many channels, or this many bytes in all channels, new sends go to the backlog that all
+ * entities of the receiver's type share.
+ */
 export const IN_RECORD = { channels: 256, bytes: 262_144 } as const;
 /**
- * One receiver gets only one of so many shares of the record's room, so that it cannot stop the sends to the others.
+ * The sends in a record may take this many times `maxStorageBytes`. One receiver gets only one of these shares, so that
+ * it cannot stop the sends to the other receivers.
  */
 export const SHARES = 4;
 
@@ -28,7 +37,12 @@ export function enqueued(channel: Channel, sends: readonly Send[], bytes: number
   return { ...channel, queue };
 }
 
-/** The address of the backlog for a new send. Undefined for the channel. @param mayBegin whether a backlog may begin */
+/**
+ * Decides where a new send has to wait. Returns the address of a backlog, or undefined if the send goes straight into
+ * the channel of its receiver.
+ *
+ * @param mayBegin whether a new backlog may be created
+ */
 export function backlogFor(sections: Sections, to: string, bytes: number, mayBegin: () => boolean): string | undefined {
   const { lists, sends } = sections;
   const type = typeAddressOf(to);
@@ -49,7 +63,7 @@ export function needsOwnBacklog(
   return channel !== undefined && bytesOfQueue(channel) + bytes > QUEUE_BYTES && mayBegin();
 }
 
-/** The number of sealed sends in a backlog. */
+/** The number of sends that wait in a backlog, without the sends of the draft. */
 export function lengthOfBacklog(sections: Sections | undefined, address: string): number {
   const { end = 0, start = 0 } = sections?.lists.sealedOf(backlogOf(address)) ?? {};
   return end - start;

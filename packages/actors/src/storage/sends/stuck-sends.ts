@@ -3,21 +3,26 @@ import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import { type PendingSends, titleOf } from "../../kernel/index.js";
 import type { Send } from "../gate/section-forms.js";
 
-/**
- * A send that has failed is stuck from this age on. A report lasts so long beyond the next attempt. In milliseconds.
- */
+/** A failing send counts as stuck once it is this old, in milliseconds. */
 export const STUCK_MS = 5_000;
+/** How long the report of a stuck send is kept after its next attempt was due, in milliseconds. */
 const LASTS_MS = 60_000;
+/** The most reports of failing sends that a type keeps on one node. The oldest report is dropped first. */
 const REMEMBERED = 1_000;
 
 interface Report {
   readonly sender: string;
   readonly sends: PendingSends;
-  /** When the next attempt is due. */
+  /** When the next attempt of the failing send is due, in milliseconds since 1970. */
   readonly at: number;
 }
 
-/** @param queue not empty @param backlog the number of further sends */
+/**
+ * Summarises the pending sends to one receiver for reports: the oldest send, and how many there are.
+ *
+ * @param queue the sends in the record, the oldest first. Must not be empty
+ * @param backlog the number of further sends, which wait in a backlog
+ */
 export function pendingSends(to: string, queue: readonly Send[], isRejected: boolean, backlog = 0): PendingSends {
   const { at: since, method } = queue[0] as Send;
   return { to: titleOf(to), method, since, count: queue.length + backlog, isRejected };
@@ -25,7 +30,10 @@ export function pendingSends(to: string, queue: readonly Send[], isRejected: boo
 
 const keyOf = (sender: string, { isRejected, to }: PendingSends) => `${sender} ${isRejected} ${to}`;
 
-/** Why the sends of one type on this node fail, in bounded memory. */
+/**
+ * Remembers the last error of each failing send of one type on this node, in bounded memory, so that the log and
+ * `rollcall explain` can say why sends are stuck.
+ */
 export class StuckSends {
   readonly #clock: Clock;
   readonly #onStuck: (sender: string, sends: PendingSends) => void;
@@ -36,7 +44,11 @@ export class StuckSends {
     this.#onStuck = onStuck;
   }
 
-  /** @param thrown undefined if an earlier instance of the sender has got the error */
+  /**
+   * Records that an attempt for some pending sends has failed, and calls `onStuck` if they are old enough.
+   *
+   * @param thrown the error. Undefined if an earlier instance of the sender has got the error
+   */
   failed(sender: string, pending: PendingSends, thrown: unknown, nextAt = 0): void {
     const now = wallTime(this.#clock);
     const error = thrown ?? this.problemOf(sender, pending) ?? "an attempt of an earlier owner has failed";
@@ -63,7 +75,7 @@ export class StuckSends {
     return this.#reports.get(keyOf(sender, pending))?.sends.problem;
   }
 
-  /** The oldest first. */
+  /** Returns the reports of the sends that are stuck, the oldest send first. Drops the reports that have expired. */
   list(): Report[] {
     for (const [key, { at }] of this.#reports) if (wallTime(this.#clock) > at + LASTS_MS) this.#reports.delete(key);
     return [...this.#reports.values()]
