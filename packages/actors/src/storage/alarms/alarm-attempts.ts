@@ -8,30 +8,33 @@ export type NamedAlarm = readonly [name: string, alarm: SetAlarm];
 
 type Count = Pick<SetAlarm, "failures" | "interruptions" | "nextAt">;
 
-/** Number of untried attempts that a type remembers. */
+/** The most actors of one type for which the node remembers attempts to take back. See `UntriedAttempt`. */
 const REMEMBERED = 100_000;
 
 const taskOf = (alarm: string) => `alarm ${alarm}`;
 
-/** An attempt whose commit has failed, so that no handler ran. The store may have counted it all the same. */
+/**
+ * An attempt of an alarm that must not count as a crash, for example because its commit failed and no handler ran. The
+ * store may have counted the attempt all the same, so the next instance restores the counts in `before`.
+ */
 export interface UntriedAttempt {
   readonly name: string;
   readonly at: number;
   readonly before: Count;
-  /** Another attempt of the same actor, whose tasks can run side by side. */
+  /** An earlier attempt of the same actor to take back. There can be several, because tasks run side by side. */
   readonly earlier?: UntriedAttempt | undefined;
 }
 
-/** What the alarms of one type share. */
+/** The retry limit, the services and the reports that the alarms of all actors of one type share. */
 export interface AttemptRules {
   readonly maxAttempts: number;
-  /** @internal */
+  /** @internal Whether the class has `onTaskFailed`, which is called after the last attempt of a task. */
   readonly hasOnTaskFailed?: boolean;
   readonly random: Random;
   readonly lone: IsolatedAttempt;
-  /** @internal */
+  /** @internal Knows which alarms have blocked calls for too long, and how long they have to pause. */
   readonly hungTasks: HungTasks;
-  /** By actor. */
+  /** The attempts that the next instance of an actor has to take back, by the name of the actor. */
   readonly untried?: Map<string, UntriedAttempt>;
   /** Reports that the previous attempt of an alarm has begun and never ended. */
   interrupted(actor: string, alarm: NamedAlarm): void;
@@ -39,18 +42,25 @@ export interface AttemptRules {
 }
 
 /**
- * Counts the attempts of the alarms of one instance. With a store, an attempt is durable before its handler runs, and
- * has moved the alarm to the time of the next one. So a handler that ends its process backs off, too.
+ * Counts the attempts of the alarms of one instance, and schedules their retries. With a store, an attempt is durable
+ * before its handler runs, and has already moved the alarm to the time of the next attempt. So even a handler that
+ * crashes its process backs off.
  *
  * An attempt counts against `maxBackgroundTasks` from the start of its actor until the commit of its handler. An alarm
  * that pauses because it has hung still waits if the program sets it again under the same name.
  */
 export class AlarmAttempts {
-  /** The attempt that is counted, and whose handler has not been called. */
+  /** The alarm whose attempt has been counted, but whose handler has not been called yet. */
   begun: NamedAlarm | undefined;
-  /** Whether the first alarm is due, and waits for its turn to run alone. */
+  /**
+   * Whether the actor's next alarm is due, but has to wait until its last attempt can run alone on this node. See
+   * `IsolatedAttempt`.
+   */
   isWaiting = false;
-  /** @internal Whether that attempt calls `onTaskFailed`, because its task has no attempt left. */
+  /**
+   * @internal Whether the attempt in `begun` calls `onTaskFailed` and not `onTask`, because the task has no attempt
+   * left.
+   */
   reportsFailure = false;
   #before: Count | undefined;
   readonly #gate: Writable;
@@ -65,7 +75,10 @@ export class AlarmAttempts {
     this.#actor = actor;
   }
 
-  /** Counts an attempt of the first alarm if that is due, or gives the alarm up. */
+  /**
+   * Counts an attempt of the actor's next alarm if that alarm is due, and sets `begun`. The alarm may instead be
+   * postponed, wait to run alone, or be given up because it has no attempt left.
+   */
   begin(): void {
     const { contents } = this.#gate;
     const now = wallTime(this.#clock);
@@ -78,8 +91,8 @@ export class AlarmAttempts {
     const [name, alarm] = next;
     const { failures, interruptions = 0, nextAt } = alarm;
     const { lone, maxAttempts } = this.#rules;
-    // Give up at `maxAttempts`, except after a first interruption, which any handler of the node may have caused.
-    // The attempts of `onTaskFailed` go on counting beyond that limit.
+    // Give the alarm up at `maxAttempts`, except after a first interruption, because any handler of the node may have
+    // caused that crash. The attempts of `onTaskFailed` go on counting beyond the limit.
     const hasHook = this.#hasFailureHook(name);
     const isSpent = (failures >= maxAttempts && interruptions !== 1) || (hasHook && failures > maxAttempts);
     if ((!isSpent || hasHook) && this.#postpone(next, now)) return;
@@ -97,12 +110,15 @@ export class AlarmAttempts {
     else this.#store(name, Object.assign(alarm, begunAttempt(alarm, now, this.#rules.random)));
   }
 
-  /** The attempt is durable, so its handler may be called. */
+  /** Notes that the counted attempt is durable. Its handler may now be called, so a stop no longer takes it back. */
   confirmed(): void {
     this.begun = undefined;
   }
 
-  /** @internal See `HungTasks.begin`. */
+  /**
+   * @internal Notes that the handler of an alarm is being called, so that the alarm pauses if the handler hangs. The
+   * result has to be called when the handler ends. See `HungTasks.begin`.
+   */
   calling(name: string): (isDone: boolean) => void {
     return this.#rules.hungTasks.begin(this.#gate, this.#actor, taskOf(name));
   }
@@ -138,7 +154,10 @@ export class AlarmAttempts {
     if (this.begun !== undefined && this.#before !== undefined) this.excuse(this.begun, this.#before);
   }
 
-  /** @internal Lets the next instance on this node take an attempt back, which this instance can no longer store. */
+  /**
+   * @internal Remembers in the node's memory that an attempt must not count as a crash, when this instance can no
+   * longer store that. The actor's next instance on this node then restores the counts in `before`.
+   */
   excuse([name, { at }]: NamedAlarm, before: Count): void {
     const { untried } = this.#rules;
     if (untried === undefined) return;
@@ -146,13 +165,14 @@ export class AlarmAttempts {
     if (untried.size > REMEMBERED) untried.delete(untried.keys().next().value as string);
   }
 
-  /** Whether no call has replaced or deleted the alarm. */
+  /** Whether this alarm is still set: no call has replaced or deleted it since it was picked for an attempt. */
   isCurrent(named: NamedAlarm | undefined): named is NamedAlarm {
     return named !== undefined && this.#gate.contents.alarms.get(named[0]) === named[1];
   }
 
   /**
-   * Moves an alarm that pauses because it has hung. Stores only a short step, so that a deploy or a repair ends the pause.
+   * Postpones a due alarm that has to pause because its handler has hung before. Stores only a short step of the pause,
+   * and keeps the rest in memory, so that a deploy or a repair ends the pause.
    *
    * No pause exceeds 256 times `hookTimeoutMs`.
    *
@@ -183,15 +203,16 @@ export class AlarmAttempts {
   }
 
   /**
-   * @internal A call starts a task again. If the task has crashed, it keeps its pause, because it may be what ends the
-   * process. It gets new attempts if it has none left.
+   * @internal Returns the alarm to keep when a call starts a task again whose last attempt has crashed. The task keeps
+   * its pause, because it may be what crashes the process, but gets new attempts if it has none left. Undefined if the
+   * task has not crashed, and so begins afresh.
    */
   afterCrash(task: SetAlarm): SetAlarm | undefined {
     if (!task.interruptions || this.begun?.[1] === task) return undefined;
     return task.failures < this.#rules.maxAttempts ? task : { ...task, failures: 0 };
   }
 
-  /** @internal `onTaskFailed` has returned. */
+  /** @internal Logs and counts a task as given up, after its `onTaskFailed` has returned. */
   reported(tried: NamedAlarm): void {
     this.#rules.gaveUp(this.#actor, tried);
   }

@@ -3,9 +3,12 @@ import type { DueAlarm } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
 
 const PAGE = 1_000;
-/** The pause while too many listed alarms wait in memory, in milliseconds. */
+/** How long a listing waits before it checks again, while too many listed alarms wait in memory. In milliseconds. */
 const FULL_MS = 100;
-/** A commit whose outcome is unknown has arrived within this time, as a rule. In milliseconds. */
+/**
+ * How long listings keep asking the store after a commit with an unknown outcome, in milliseconds. Such a commit may
+ * still add an alarm, and as a rule arrives within this time.
+ */
 const LATE_COMMIT_MS = 10_000;
 
 export interface AlarmListingContext {
@@ -14,19 +17,27 @@ export interface AlarmListingContext {
   readonly collection: string;
   readonly shards: Iterable<number> & { readonly size: number };
   readonly signal: AbortSignal;
-  /** Whether it is time to look for alarms that no node of this cluster has set. */
+  /** Whether it is time to ask the store anyway, to find alarms that another cluster or SQL has set. */
   readonly isPollDue: (askedAt: number) => boolean;
   readonly isFull: () => boolean;
-  /** @param shards the shards that the request has asked for */
+  /**
+   * Receives each alarm that a listing finds, with the stored key of its actor.
+   *
+   * @param shards the shards that the request has asked for
+   */
   readonly found: (key: string, at: number, shards: ReadonlySet<number>) => void;
 }
 
 /**
- * Lists the near alarms of one type in a store. It knows when the first one is due, and makes no request until then.
+ * Asks the store for the alarms of one type that are due soon in this node's shards. It remembers when the earliest
+ * alarm is due, and until then makes no request, except for a poll or after a commit with an unknown outcome.
  */
 export class AlarmListing {
   readonly #context: AlarmListingContext;
-  /** No alarm in the shards is earlier, as far as this node knows. In milliseconds since 1970. */
+  /**
+   * The earliest time of any stored alarm in this node's shards, as far as the node knows. In milliseconds since 1970.
+   * -Infinity if the store has to be asked.
+   */
   #firstAt = -Infinity;
   #askedAt = -Infinity;
   #lateCommitUntil = -Infinity;
@@ -63,7 +74,7 @@ export class AlarmListing {
     }
   }
 
-  /** Goes through all alarms that are near, so that those that keep failing hide no others. */
+  /** Reads all alarms up to `until`, page by page, so that old alarms that keep failing hide no later alarms. */
   async #listAll(until: number): Promise<void> {
     const { clock, found, isFull, shards, signal } = this.#context;
     let after: DueAlarm | undefined;

@@ -2,79 +2,96 @@ import { type Clock, type Timer, wallTime } from "@rollcall/core";
 import { Queue } from "@rollcall/core/internal";
 import { afterFailure, LAST_RETRY_MS, type Task } from "../../kernel/index.js";
 
-/** Alarms that are due within this time have timers. Later ones stay in the store. In milliseconds. */
+/** How far ahead alarms get timers in memory, in milliseconds. Later alarms stay only in the store. */
 export const HORIZON_MS = 10_000;
-/** An alarm counts as overdue after this time, in milliseconds. */
+/** How late an alarm has to be before it is reported as overdue, in milliseconds. */
 const OVERDUE_MS = 5_000;
-/**
- * Maximum number of actors that start at once while the node is crowded, and how often they are counted, in
- * milliseconds.
- */
+/** The most actors of one type that alarms start at once while the node is short of memory for stored states. */
 const CROWDED_AT_ONCE = 64;
+/** How often the starting actors are counted again while due alarms wait, in milliseconds. */
 const COUNT_EVERY_MS = 1_000;
-/** The first pause after an actor could not be started, or has not got to its alarm, in milliseconds. */
+/** The first backoff after an actor could not be started for its alarm, or has not got to run it. In milliseconds. */
 const WAKE_AGAIN_MS = 250;
-/** Maximum number of entries for alarms that have failed. Further ones are dropped, and a listing finds them again. */
+/**
+ * The most timers that a type keeps for alarms that have failed. Further failed alarms get no timer, and a later
+ * listing finds them in the store again.
+ */
 const MAX_REPEATED = 20_000;
 
-/** When an actor has to be woken, in milliseconds since 1970. */
+/** When an actor has to be woken for its next alarm. Both times are in milliseconds since 1970. */
 export interface Waking {
-  /** The time of its alarm. */
+  /** The time for which the actor's alarm was set. */
   readonly at: number;
-  /** Later than `at` after a failure. */
+  /** When the next attempt of the alarm is due. Equal to `at` at first, and later than `at` after a failure. */
   readonly nextAt: number;
 }
 
-/** How waking ended: with the next alarm of the actor, or with the longest pause before another attempt. */
+/**
+ * The outcome of waking an actor for an alarm. `next` is the actor's next alarm, if it has one. `retryWithinMs` means
+ * that the wake has to be repeated, and limits the backoff before the repetition.
+ */
 export type Woken = { readonly next: Waking | undefined } | { readonly retryWithinMs: number };
 
 export interface AlarmTimersContext {
   readonly clock: Clock;
-  /** See `NodeStorage.quietMs`. */
+  /** How long alarms still have to wait after the process has stood still. See `NodeStorage.quietMs`. */
   readonly quietMs: () => number;
-  /** See `LiveBytes.isCrowded`. */
+  /** Whether the node is short of memory for stored states, so that loads have had to wait lately. */
   readonly isCrowded: () => boolean;
-  /** Whether an actor has loaded its state. */
+  /** Whether the actor with this name is running, and has loaded its state. */
   readonly runs: (name: string) => boolean;
-  /** See `WorkLimit.run`. */
+  /** Runs a task when the node's limit on background work (`maxBackgroundTasks`) has room. See `WorkLimit.run`. */
   readonly limit: (kind: string, task: Task) => void;
-  /** An alarm has got no timer, so a listing has to find it. */
+  /** Called when a failed alarm gets no timer because there are too many. A listing has to find that alarm again. */
   readonly dropped?: () => void;
-  /** Fires the first alarm of an actor. Calls `done` once. */
+  /** Fires the next alarm of an actor, and starts the actor if needed. Calls `done` once, with the outcome. */
   readonly wake: (name: string, done: (woken: Woken) => void) => void;
 }
 
 interface Entry {
   readonly name: string;
   at: number;
-  /** Undefined once the actor is due. */
+  /** The timer for the actor's next alarm. Undefined once the alarm is due, while the actor waits or is woken. */
   timer: Timer | undefined;
   failures: number;
   readonly isRepeated: boolean;
-  /** Whether it comes from a listing, and has not been tried yet. */
+  /** Whether this alarm was found by a listing of the stored alarms, and its actor has not been woken for it yet. */
   isListed: boolean;
 }
 
-/** The actors of one type whose next alarm is near. Wakes each at its time, and a limited number at once. */
+/**
+ * Keeps a timer for each actor of one type whose next alarm is due soon. Wakes each actor at its time, but only a
+ * limited number of actors at once.
+ */
 export class AlarmTimers {
-  /** Number of entries that come from listings and have not been tried. */
+  /** How many alarms that listings have found still wait to be tried. A listing pauses while there are too many. */
   listed = 0;
   readonly #context: AlarmTimersContext;
   readonly #entries = new Map<string, Entry>();
   readonly #due = new Queue<Entry>();
-  /** Due actors that are running. They need no more memory, so they do not wait behind actors that have to load. */
+  /**
+   * The running actors whose alarms are due while the node is short of memory. They need no more memory, so they do not
+   * wait behind the actors that have to load.
+   */
   readonly #dueRunning = new Queue<Entry>();
-  /** Due actors whose alarms have failed. The other alarms do not wait behind them. */
+  /**
+   * The actors whose alarms are due again after a failure. They have their own queue, so that other alarms do not wait
+   * behind them.
+   */
   readonly #dueAgain = new Queue<Entry>();
-  /** The actors that are being woken, and may still need room. */
+  /** The actors that are being woken, and may still need memory to load their states. */
   readonly #waking = new Set<Entry>();
-  /** The queues whose first actor waits for the node's limit. */
+  /** The queues that have asked the node's limit on background work for a turn. Each asks for one turn at a time. */
   readonly #asking = new Set<Queue<Entry>>();
   #repeated = 0;
-  /** The dropped alarms share one backoff: the time of the latest one, and the end of their pause. */
+  /**
+   * The time of the latest failed alarm that was dropped, which means that it got no timer. All dropped alarms share
+   * one backoff, in which listings skip the alarms up to this time.
+   */
   #droppedUpTo = -Infinity;
+  /** When the shared backoff of the dropped alarms ends. Undefined if there is no such backoff. */
   #droppedUntil: number | undefined;
-  /** The present listing leaves out the alarms up to this time. */
+  /** The present listing ignores the alarms up to this time, because failed alarms without a timer are backing off. */
   #skipsUpTo = -Infinity;
   #pause: Timer | undefined;
   #isStopped = false;
@@ -92,25 +109,32 @@ export class AlarmTimers {
     if (next !== undefined && next.at <= wallTime(this.#context.clock) + HORIZON_MS) this.#add(name, next, 0, false);
   }
 
-  /** @param mayFindOld whether the listing may find overdue alarms that this node has never tried */
+  /**
+   * Decides whether the listing that begins now skips the failed alarms that have no timer, and still back off.
+   *
+   * @param mayFindOld whether the listing may find overdue alarms that this node has never tried. It then skips nothing
+   */
   beginListing(mayFindOld: boolean): void {
     const isPaused = !mayFindOld && this.#context.clock.now() < (this.#droppedUntil ?? -Infinity);
     this.#skipsUpTo = isPaused ? this.#droppedUpTo : -Infinity;
     if (!isPaused) this.#droppedUntil = undefined;
   }
 
-  /** Adds an alarm from a listing, unless the actor has an entry: a listing may be out of date. */
+  /**
+   * Sets a timer for an alarm that a listing has found. Does nothing if the actor has a timer or is due already,
+   * because a listing may be out of date.
+   */
   list(name: string, at: number): void {
     if (at > this.#skipsUpTo && !this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);
   }
 
-  /** Ends the pause after an actor could not be woken. */
+  /** Ends the backoff of an actor that could not be woken, so that its alarm is tried again at once. */
   retry(name: string): void {
     const entry = this.#entries.get(name);
     if (entry !== undefined && entry.failures > 0) this.set(name, { at: entry.at, nextAt: entry.at });
   }
 
-  /** Whether the actor could not be woken the last time. */
+  /** Whether the last attempt to wake this actor for its alarm has failed, so that the actor is in a backoff. */
   hasFailed(name: string): boolean {
     return (this.#entries.get(name)?.failures ?? 0) > 0;
   }

@@ -12,16 +12,19 @@ import type { ShardAlarms } from "./shard-alarms.js";
 import type { SuspectedAlarms } from "./suspected-alarms.js";
 
 export interface ShardStorage extends StorageOptions {
-  /** The key in the store for the name of an actor, and the inverse. */
+  /** Converts the name of an actor to its key in the store. `nameOf` is the inverse. */
   readonly keyOf: (name: string) => string;
   readonly nameOf: (key: string) => string;
-  /** @internal */
+  /** @internal Returns this node's state as a host of the type, to which the storage reports its health. */
   readonly host?: () => StorageHost;
-  /** The node has dropped its instances and leaves the keys to other hosts, or takes a share again. */
+  /**
+   * Called with true when this node is cordoned: it has dropped its instances, and leaves the keys to other hosts.
+   * Called with false when the node takes a share of the keys again.
+   */
   readonly standAside?: (isAside: boolean) => void;
 }
 
-/** See `ShardType`. */
+/** What the alarms need to know of a type of entities or a singleton. `ShardType` describes the members. */
 export interface AlarmedType {
   readonly name: string;
   readonly actor: ActorClass;
@@ -35,7 +38,7 @@ export interface AlarmedType {
 
 export interface AlarmedShard {
   readonly number: number;
-  /** @internal The numbers of all shards that this object stands for. */
+  /** @internal The numbers of all shards that this object stands for. Shards without actors can share one object. */
   readonly numbers: readonly number[];
   readonly isOpen: boolean;
   readonly states: { readonly alarms: ShardAlarms };
@@ -47,32 +50,35 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly alarms: InstanceAlarms;
   readonly attempts: AlarmAttempts;
   readonly nextAlarm: Waking | undefined;
-  /** @internal */
+  /** @internal Does the background work of lists, receipts and sends if their alarm is due. Returns whether it was. */
   wakeSectionTasks(): boolean;
-  /** @internal */
+  /** @internal The actor's cell, which has its mailbox and knows whether the actor is stopping. */
   readonly cell: {
     readonly isStopping: boolean;
-    /** @internal */
+    /** @internal Prepares a signal for the actor's code, so that the errors of its abort listeners are logged. */
     guardSignal(signal: AbortSignal): AbortSignal;
   };
-  /** @internal */
+  /** @internal Whether the instance has stopped, and can neither write nor send any more. */
   readonly hasEnded: boolean;
-  /** @internal */
+  /** @internal Tracks the uncommitted writes of the running method, and stores alarms beside those writes. */
   readonly draft: OutputGate["draft"];
-  /** @internal */
+  /** @internal Begins the run of a task, outside any call. `access` says whether the run may still write. */
   runTask(access: RunAccess, run: () => unknown): void;
-  /** @internal */
+  /** @internal Tells the instance that the run of a task has ended. `scope` is the scope in which it ran. */
   taskEnded(scope: OutputScope | undefined): void;
 }
 
-/** An alarm that the store has under another shard than that of its key. */
+/**
+ * An alarm that the store lists under another shard than the one its key belongs to, as after a rename with SQL. The
+ * node that finds such an alarm passes it to the owner of the key.
+ */
 export interface StrayAlarm {
   readonly collection: string;
   readonly key: string;
   readonly at: number;
 }
 
-/** See `NodeStorage`. */
+/** What the alarms of a type need of their node, shared with all other types. `NodeStorage` implements it. */
 export interface AlarmedNode {
   readonly live: LiveBytes;
   readonly lone: IsolatedAttempt;

@@ -8,37 +8,47 @@ import type { AlarmAttempts, NamedAlarm } from "./alarm-attempts.js";
 const { types } = process.getBuiltinModule("node:util");
 
 const MAX_NAME = 256;
-/** A time in 1973. Smaller numbers are meant as durations, or as seconds. */
+/**
+ * `setAlarm` refuses times before this one, which is in 1973, except 0. A smaller number is almost certainly a duration
+ * or a time in seconds, and not in milliseconds since 1970.
+ */
 const EARLY_TIME = 1e11;
 /** The latest time that a `Date` can have. */
 const LAST_TIME = 8.64e15;
 
 export interface AlarmHook {
   onAlarm?(name: string, attempt?: AlarmAttempt): unknown;
-  /** @internal */
+  /** @internal The hook that is called after the last attempt of a task has failed. */
   onTaskFailed?(name: string): unknown;
 }
 
-/** A clock of `@rollcall/testkit` looks at the time of each alarm, to notice one that was computed from the real time. */
+/**
+ * A clock that can watch the alarms that are set. The clock of `@rollcall/testkit` does so, to notice an alarm whose
+ * time was computed from the real time instead of the test's clock.
+ */
 interface AlarmClock extends Clock {
   onAlarmSet?: ((at: number) => void) | undefined;
 }
 
-/** The alarm whose handler runs. */
+/** The alarm whose handler is running, and what that handler has done to its own alarm so far. */
 interface Firing {
   readonly name: string;
   readonly scope: OutputScope | undefined;
-  /** What the handler puts in place of the alarm, unless another call replaces `over` meanwhile. */
+  /**
+   * What takes the place of the alarm when its handler returns: the alarm that the handler has set, or undefined if it
+   * has deleted the alarm. Applies only if the actor's alarm is still `over`, and no other call has replaced it.
+   */
   next: SetAlarm | undefined;
   over: SetAlarm | undefined;
 }
 
 /**
- * The alarms of one instance. What a handler does to its own alarm is written only when it returns. An earlier commit,
- * for a call that the handler awaits, would otherwise end the retries of a handler that then fails or crashes.
+ * Sets, reads and fires the alarms of one instance. What a handler does to its own alarm is written only when the
+ * handler returns. An earlier commit, for a call that the handler awaits, would otherwise end the retries of a handler
+ * that then fails or crashes.
  */
 export class InstanceAlarms {
-  /** True until `onActivate` has returned. */
+  /** Whether the actor's start hooks are still to finish: true until `onActivate` has returned. */
   isStarting = true;
   readonly #gate: Writable;
   readonly #clock: AlarmClock;
@@ -49,7 +59,7 @@ export class InstanceAlarms {
     this.#clock = clock;
   }
 
-  /** The hooks of the start have returned. */
+  /** Notes that the actor's start hooks have returned. From now on, setting an alarm also replaces a due alarm. */
   started(): void {
     this.isStarting = false;
   }
@@ -80,7 +90,7 @@ export class InstanceAlarms {
     if (!contents.alarms.has(name)) contents.runningTasks?.get(name)?.abort();
   }
 
-  /** @throws ActorError `INVALID_OPTION` */
+  /** Validates the arguments of `setAlarm`, and returns the new alarm. @throws ActorError `INVALID_OPTION` */
   checked(name: string, time: number | Date): SetAlarm {
     const at = types.isDate(time) ? time.getTime() : time;
     if (typeof name !== "string" || name === "" || name.length > MAX_NAME) {
@@ -109,7 +119,12 @@ export class InstanceAlarms {
     return setAlarm(Math.max(0, Math.ceil(at)));
   }
 
-  /** Calls `onAlarm` for the first alarm, if that is due. Must run in the scope of a call. @returns its name */
+  /**
+   * Fires the actor's next alarm if it is due: stores the attempt, calls `onAlarm`, and then deletes the alarm. For a
+   * task, it calls `runTask` or `onTaskFailed` instead. Must run in the scope of a call.
+   *
+   * @returns the name of the alarm whose handler has returned. Undefined if none was called, or a task has begun
+   */
   async fire(
     actor: AlarmHook,
     onFailure: (alarm: string, error: unknown, attempt?: number) => void,
@@ -131,7 +146,8 @@ export class InstanceAlarms {
     }
     attempts.confirmed();
     const call = this.#gate.draft?.call();
-    // No code of the program has run in this call yet, so a write that was ignored meanwhile is not its own.
+    // Clear any failure that `Clears` has given this call during the wait. No code of the program has run in this call
+    // yet, so a write that was ignored meanwhile cannot be its own.
     if (call !== undefined) call.failure &&= undefined;
     if (!attempts.isCurrent(begun)) return undefined;
     const [name, alarm] = begun;
@@ -142,8 +158,8 @@ export class InstanceAlarms {
     const ended = attempts.calling(name);
     try {
       const result = task === undefined ? callOnAlarm(actor, begun) : actor.onTaskFailed?.(task);
-      // Await only a promise. The deletion has to join the writes of a synchronous handler, whose message can begin
-      // their commit.
+      // Await the result only if it is a promise. The deletion of the alarm has to commit with the writes of a
+      // synchronous handler, and a message of that handler could begin their commit during an `await`.
       if (typeof Object(result).then === "function") await result;
       call?.throwIfFailed();
       ended(true);
@@ -168,7 +184,7 @@ export class InstanceAlarms {
     return at <= wallTime(this.#clock);
   }
 
-  /** Undefined unless the running code is the handler of that alarm. */
+  /** Returns the firing of the named alarm if the running code is that alarm's own handler. Otherwise undefined. */
   #own(name: string): Firing | undefined {
     return this.#firing?.name === name && this.#firing.scope === outputScope() ? this.#firing : undefined;
   }

@@ -1,11 +1,15 @@
 import type { Clock } from "@rollcall/core";
 
-/** The longest turn of one actor, in milliseconds. It limits how long a handler that hangs delays other actors. */
+/**
+ * How long one actor may keep the node's turn for an isolated attempt, in milliseconds. It limits how long a handler
+ * that hangs delays the last attempts of other actors.
+ */
 const TURN_MS = 60_000;
 
 /**
- * Lets one actor of a node at a time make the last attempt of an alarm that was interrupted before. So a handler that
- * ends the process does not get the alarms deleted that have run beside it.
+ * Lets only one actor of a node at a time make the last attempt of an alarm that a crash has interrupted before.
+ * Otherwise one handler that crashes the process would also use up the last attempts of the alarms that run beside it,
+ * and get those alarms deleted.
  */
 export class IsolatedAttempt {
   readonly #clock: Clock;
@@ -16,7 +20,7 @@ export class IsolatedAttempt {
     this.#clock = clock;
   }
 
-  /** @returns false if it is the turn of another actor */
+  /** Takes the node's turn for an isolated attempt. @returns false if another actor has the turn */
   take(actor: string): boolean {
     if (this.#actor !== actor && this.#clock.now() < this.#until) return false;
     this.#actor = actor;
@@ -24,7 +28,9 @@ export class IsolatedAttempt {
     return true;
   }
 
-  /** Ends the turn of an actor. Called when the end of its attempt is durable. */
+  /**
+   * Ends an actor's turn, so that another actor can make its last attempt. Called when the attempt's end is durable.
+   */
   release(actor: string): void {
     if (this.#actor === actor) this.#until = -Infinity;
   }

@@ -1,15 +1,25 @@
 import { type Clock, DeadlineTimer } from "@rollcall/core";
 import { PauseDetector } from "@rollcall/core/internal";
 
-/** How often the node checks whether its process has stood still, and for how long that counts. In milliseconds. */
+/** How often the node checks whether its process has stood still, in milliseconds. */
 const TICK_MS = 1_000;
+/** How long the process has to stand still before that counts as a pause, in milliseconds. */
 const PAUSE_MS = 2_000;
-/** Time in which a node that has stood still learns whether it was downed, in milliseconds. */
+/**
+ * How long alarms wait after the process has stood still, in milliseconds. In this time, the node learns whether the
+ * cluster has downed it meanwhile.
+ */
 const QUIET_MS = 1_000;
-/** The least time between two quiet times, in milliseconds. So alarms still fire in a process that pauses often. */
+/**
+ * The least time between two waits after a pause of the process, in milliseconds. So alarms still fire in a process
+ * that pauses often.
+ */
 const QUIET_EVERY_MS = 10_000;
 
-/** The time after a pause in which a node begins no work of its own, because it may have been downed. */
+/**
+ * Notices that the process has stood still, and then gives a short *quiet time* in which the node begins no work of its
+ * own, such as alarms. The cluster may have downed the node during the pause.
+ */
 export class QuietTime {
   readonly #clock: Clock;
   readonly #pauses = new PauseDetector(PAUSE_MS);

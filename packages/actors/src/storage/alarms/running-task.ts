@@ -6,7 +6,10 @@ import type { RunAccess, TaskInProgress } from "../gate/task-writes.js";
 import type { NamedAlarm } from "./alarm-attempts.js";
 import type { AlarmedInstance } from "./alarmed-type.js";
 
-/** A restart of the instance counts as a failed attempt in this first part of a run, in milliseconds. */
+/**
+ * If the instance has to restart this soon after a task began, the run counts as a failed attempt, because the task may
+ * cause the restart each time. In milliseconds.
+ */
 const YOUNG_MS = 10_000;
 
 export interface TaskHook {
@@ -18,21 +21,25 @@ export interface RunningTaskContext {
   readonly instance: AlarmedInstance;
   /** Calls `run` in the context of the call that has started the task. */
   readonly enter: (run: () => unknown) => unknown;
-  /** The signal has aborted while the task runs. */
+  /** Called when the task's signal aborts while the task is still running. */
   readonly onAbort: () => void;
   readonly onFailure: (error: unknown) => void;
-  /** @param isDone whether the task has done its work */
+  /**
+   * Called when the run has ended, unless its instance has failed.
+   *
+   * @param isDone whether `onTask` has returned without an error, and without being aborted
+   */
   readonly onEnd: (isDone: boolean) => void;
 }
 
 /**
- * One run of a task. A task is stored as an alarm, so it is counted, repeated and found after a crash like one. Only its
- * handler differs, which runs outside the mailbox.
+ * One run of `onTask`. A task is stored as an alarm, so it is counted, repeated and found after a crash like an alarm.
+ * Only its handler differs: `onTask` runs outside the mailbox, so the actor handles calls meanwhile.
  */
 export class RunningTask implements TaskInProgress {
   readonly over: TaskInProgress["over"];
   readonly #access: RunAccess = {};
-  /** False if the instance had to stop or move before `onTask` was called. */
+  /** Whether the run has got as far as `onTask`. Stays false if the instance had to stop or move before that. */
   hasBegun = false;
   readonly #begunAt: number;
   readonly #context: RunningTaskContext;
@@ -40,10 +47,13 @@ export class RunningTask implements TaskInProgress {
   readonly #controller = new AbortController();
   readonly #running = Promise.withResolvers<unknown>();
   #scope: OutputScope | undefined;
-  /** A run calls `stopTask` so that its end commits together with its result. */
+  /**
+   * Whether the run has called `stopTask` for its own task, which it does so that its end commits together with its
+   * result. Such a run counts as finished, and not as aborted.
+   */
   #hasStoppedItself = false;
 
-  /** @param begun its attempt is durable */
+  /** Begins the run at once. @param begun the alarm of the task, whose attempt has to be durable already */
   constructor(context: RunningTaskContext, actor: TaskHook, begun: NamedAlarm) {
     const { contents } = context.instance;
     this.#context = context;
@@ -72,11 +82,12 @@ export class RunningTask implements TaskInProgress {
     if (this.#controller.signal.aborted) return;
     this.#hasStoppedItself = outputScope() === this.#scope && !instance.contents.alarms.has(this.#begun[0]);
     if (instance.contents.runningTasks?.has(this.#begun[0])) detached(onAbort);
-    // The listeners are code of this run, whose messages must wait for its writes.
+    // Abort in the scope of the run. The abort listeners are code of this run, so their messages must wait for its
+    // writes.
     detached(() => inScope(this.#scope, () => this.#controller.abort()));
   }
 
-  /** Counts an aborted run as ended. Its code may go on, but can no longer write. */
+  /** Stops waiting for a run that ignores its abort, and counts it as ended. Its code may go on, but cannot write. */
   giveUp(): void {
     this.#access.isGivenUp = true;
     this.#running.resolve(undefined);
@@ -89,7 +100,8 @@ export class RunningTask implements TaskInProgress {
     if (cell.isStopping || contents.holdsTasks) this.abort();
     else if (actor.onTask === undefined) throw new Error("the class has no method onTask(name)");
     const signal = cell.guardSignal(this.#controller.signal);
-    // An interceptor can delay the run, and call it from another context.
+    // Check the signal again just before `onTask`, and enter the run's scope again. An interceptor can delay the run,
+    // and call it from another context.
     const run = () => signal.aborted || actor.onTask?.(taskOfAlarm(name) as string, { attempt, signal });
     this.hasBegun = !signal.aborted;
     if (this.hasBegun) await this.#context.enter(() => inScope(this.#scope, run));
@@ -100,14 +112,15 @@ export class RunningTask implements TaskInProgress {
     const [name, alarm] = this.#begun;
     const wasAborted = this.#controller.signal.aborted || instance.draft.taint !== undefined;
     instance.contents.runningTasks?.delete(name);
-    // The task may have left something running that listens to the signal.
+    // Abort the signal even after a normal end. The task may have left something running that listens to it.
     this.abort();
     const takenBack = { failures: alarm.failures - 1, interruptions: 0, nextAt: Math.floor(wallTime(clock)) };
-    // The last write of an instance can fail, and the next instance would then take this run for a crash.
+    // Remember in memory that this attempt was no crash. The last write of an instance can fail, and the next instance
+    // would then find an attempt that has never ended.
     if (instance.failure !== undefined || (wasAborted && instance.cell.isStopping))
       instance.attempts.excuse(this.#begun, takenBack);
     if (instance.failure !== undefined) return "aborted";
-    // Back off after an early restart, because the task may cause it each time.
+    // Count an early restart of the instance as a failure, and back off, because the task may cause it each time.
     if (instance.draft.taint !== undefined && this.hasBegun && this.runningMs < YOUNG_MS)
       instance.attempts.fail(this.#begun);
     else if (wasAborted) this.#store(Object.assign(alarm, takenBack));
@@ -115,7 +128,8 @@ export class RunningTask implements TaskInProgress {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);
     } else if (instance.draft.touched !== undefined && instance.attempts.isCurrent(this.#begun)) {
-      // The task may have ended because of what it has read. So its end joins the draft, and is undone with it.
+      // This task or other work has read the draft of a running method, and the task may have ended because of what it
+      // has read there. So the deletion of the task joins that draft, and is undone with it.
       this.#store(Object.assign(alarm, takenBack));
       instance.contents.putAlarm(name, undefined);
     } else this.#store(undefined);
@@ -125,7 +139,10 @@ export class RunningTask implements TaskInProgress {
     return wasAborted ? "aborted" : thrown === undefined ? "finished" : "failed";
   }
 
-  /** Does nothing if a call has stopped the task, or started it anew. */
+  /**
+   * Stores the task's alarm after this run, or deletes it if `alarm` is undefined. Does nothing if a call has stopped
+   * the task meanwhile, or started it anew.
+   */
   #store(alarm: SetAlarm | undefined): void {
     const { instance } = this.#context;
     if (instance.attempts.isCurrent(this.#begun)) instance.draft.storeAlarm(this.#begun[0], alarm);

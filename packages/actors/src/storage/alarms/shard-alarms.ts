@@ -1,16 +1,16 @@
 import type { StoredAlarm } from "@rollcall/core/store";
 
-/** The alarms of actors by name, as they travel with the states of their shard. */
+/** The alarms of a shard's actors by the name of the actor, as they travel to the next owner in a planned move. */
 export type PackedAlarms = ReadonlyMap<string, readonly StoredAlarm[]>;
 
-/** The alarms of the actors of one shard, if their type has no store. */
+/** Keeps the alarms of one shard's actors in memory, for a type that has no store. */
 export class ShardAlarms {
-  /** Undefined while there are none, because a type has many shards. */
+  /** The alarms by the name of their actor. Created only when needed, because a type has many shards. */
   #byActor: Map<string, readonly StoredAlarm[]> | undefined;
-  /** A lower bound for the times of all alarms. */
+  /** No alarm of the shard is earlier than this time, so `due` can skip its search until then. */
   #earliest = 0;
 
-  /** Undefined if there are none. */
+  /** The alarms to hand over to the next owner of the shard. Undefined if there are none. */
   get packed(): PackedAlarms | undefined {
     return this.#byActor?.size ? this.#byActor : undefined;
   }
@@ -31,7 +31,7 @@ export class ShardAlarms {
     this.#earliest = 0;
   }
 
-  /** Calls `found` for each actor with an alarm up to a time, with its first one. */
+  /** Calls `found` for each actor that has an alarm at or before `until`, with the time of its earliest alarm. */
   due(until: number, found: (name: string, at: number) => void): void {
     if (this.#earliest > until) return;
     this.#earliest = Infinity;

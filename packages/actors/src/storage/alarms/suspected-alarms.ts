@@ -1,10 +1,13 @@
 import type { ActorServices } from "../../kernel/index.js";
 
 const TOPIC = "$suspected-alarms";
-/** Number of keys that a node remembers. */
+/** The most keys with suspected alarms that a node remembers. The oldest is forgotten first. */
 const REMEMBERED = 100;
 
-/** `forMs` is 0 if the suspicion has ended. */
+/**
+ * The message that the alarm of a key may be crashing its process. The members remember it for `forMs` milliseconds.
+ * `forMs` is 0 if the suspicion has ended.
+ */
 interface Suspicion {
   readonly type: string;
   readonly key: string;
@@ -13,8 +16,9 @@ interface Suspicion {
 }
 
 /**
- * Alarms whose handlers may end their process. Their owner tells all members before each attempt, because it may not
- * live to report it, and the next owner loads the alarm only for the next attempt.
+ * Tracks the alarms whose handlers may be crashing their process, so that `rollcall explain` can name their keys. The
+ * owner tells all members before each attempt, because it may not survive to report the alarm, and the next owner loads
+ * the alarm only for the next attempt.
  */
 export class SuspectedAlarms {
   readonly #services: ActorServices;
@@ -35,9 +39,10 @@ export class SuspectedAlarms {
   }
 
   /**
-   * Ends the suspicion of a key on all members.
+   * Tells all members that the alarm of a key is no longer suspected of crashing its process.
    *
-   * @param always whether to tell them even if this node knows no such suspicion: it may have started later
+   * @param always whether to tell them even if this node knows no such suspicion. This node may have started after the
+   *   suspicion was sent
    */
   clear(type: string, key: string, always = false): void {
     const isKnown = this.#known.size > 0 && this.#known.has(`${type} ${key}`);

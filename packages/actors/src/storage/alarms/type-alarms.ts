@@ -24,15 +24,20 @@ import type { AlarmedInstance, AlarmedNode, AlarmedShard, AlarmedType, StrayAlar
 import type { AlarmHook } from "./instance-alarms.js";
 import { OpenShards } from "./open-shards.js";
 
-/** Pauses before the next listing: as a rule, after this node has got shards, and after a failure. In milliseconds. */
+/** The usual pause between two listings of the alarms that are due soon, in milliseconds. */
 const LIST_EVERY_MS = HORIZON_MS / 2;
+/** The pause before a listing after this node has got shards, and before a quick retry of a wake. In milliseconds. */
 const LIST_SOON_MS = 100;
+/** The pause before the next listing after a listing has failed, in milliseconds. */
 const LIST_AGAIN_MS = 1_000;
-/** A listing goes on only while fewer of its alarms wait in memory. */
+/** The most alarms from listings that may wait in memory. At this limit, a listing pauses before its next page. */
 const MAX_LISTED = 20_000;
-/** Errors after which the same alarm can soon succeed. */
+/** The codes of errors that usually pass soon. An alarm that fails with one of them gets only a short backoff. */
 const TRANSIENT_CODES = new Set(["STORE_UNAVAILABLE", "NOT_CONFIRMED", "ACTOR_STOPPED", "MAILBOX_FULL", "SHUT_DOWN"]);
-/** The sender of alarms. A shard that refuses one must not hold back the calls of this node. */
+/**
+ * The stand-in node from which alarms are delivered. A shard that has refused a call also refuses the later calls of
+ * the same node for a while. With an id of its own, a refused alarm does not hold back this node's calls.
+ */
 const SENDER = { id: "alarms" } as UniqueNode;
 
 export interface TypeAlarmsContext {
@@ -43,21 +48,36 @@ export interface TypeAlarmsContext {
   readonly troubles: { end(name: string, kinds: readonly "alarm"[]): void };
   readonly session: StoreSession | undefined;
   readonly collection: string;
-  /** @internal */
+  /** @internal Knows which alarms of the type have blocked calls for too long, and how long they have to pause. */
   readonly hungTasks: HungTasks;
-  /** @internal See `TypeTasks`. */
+  /** @internal Runs and reports the tasks of the type, which are stored as alarms. See `TypeTasks`. */
   readonly tasks: {
     holdForMove(instance: AlarmedInstance, onRelease: () => void): void;
     gaveUp(): void;
     explain(): AlarmsExplanation["tasks"];
     run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void;
   };
-  /** The name of the actor for a key of the store. */
+  /** Converts a key in the store to the name of its actor. */
   readonly nameOf: (key: string) => string;
 }
 
 /**
- * Fires the alarms in the shards that this node owns. Lists those that are near, so the others cost nothing.
+ * Fires the alarms of one type in the shards that this node owns.
+ *
+ * The problem: an alarm has to fire although its actor is not running, and although the node that set it has crashed.
+ * And a type can have far more alarms than a node could keep timers for.
+ *
+ * The idea: an alarm is committed with its actor's record, and the store can list alarms by shard and time. The owner
+ * of a shard asks for the alarms that are due soon (a *listing*), and sets a timer for each actor. The timer puts a
+ * call of `onAlarm` into the actor's mailbox, which starts the actor if needed.
+ *
+ * What has to stay true: a stored alarm fires at least once. Timers and listings are only hints, and the loaded record
+ * decides whether an alarm is due. An attempt is durable before its handler runs, so a handler that crashes its process
+ * backs off. The alarm is deleted in the same commit as the last writes of its handler.
+ *
+ * `AlarmListing` asks the store, and `ShardAlarms` takes the store's place for a type without one. `AlarmTimers` keeps
+ * the timers, `InstanceAlarms` calls the handler, `AlarmAttempts` counts and retries, and `RunningTask` runs the tasks,
+ * which are stored as alarms.
  *
  * Alarms are loaded only if they are due within the next 10 s, so later alarms take no memory. A node knows when its
  * own next alarm is due. But another cluster or an SQL statement can also store alarms. To find those alarms, the node
@@ -72,11 +92,14 @@ export class TypeAlarms {
   readonly #context: TypeAlarmsContext;
   readonly #timers: AlarmTimers;
   readonly #listing: DeadlineTimer;
-  /** Undefined without a store. */
+  /** Lists the alarms in the store that are due soon. Undefined if the type has no store. */
   readonly #stored: AlarmListing | undefined;
   readonly #stopping = new AbortController();
   readonly #open: OpenShards;
-  /** Without a store: by actor, the alarms whose handlers have thrown. The instance may stop between two attempts. */
+  /**
+   * For a type without a store: the alarms whose handlers have thrown, by the name of the actor. Their backoff is kept
+   * here, because the instance may stop between two attempts.
+   */
   readonly #failing = new Map<string, readonly (readonly [name: string, SetAlarm])[]>();
   readonly #slow: SlowHooks<string>;
   #isListing = false;
@@ -156,7 +179,7 @@ export class TypeAlarms {
     for (const shard of new Set(context.slots)) this.settled(shard);
   }
 
-  /** Notes whether a shard is open, and schedules a listing if the shard has just opened. */
+  /** Notes whether this node now serves a shard. If the shard has just opened, this schedules a listing of alarms. */
   settled(shard: AlarmedShard): void {
     const { isOpen, numbers } = shard;
     const before = this.#open.size;
@@ -182,8 +205,8 @@ export class TypeAlarms {
   /** Updates the timer and the listing after an instance has changed its alarms. */
   changed(instance: AlarmedInstance): void {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
-    // Keep the timer during a backoff. An instance whose start fails loads its alarms and takes its attempt back.
-    // Neither may end the backoff.
+    // Keep the timer if the actor is starting during a backoff. An instance whose start fails has loaded its alarms,
+    // and takes its attempt back. Both lead here, and neither may end the backoff.
     const isBackingOff = instance.alarms.isStarting && this.#timers.hasFailed(instance.name);
     if (!isBackingOff) this.#timers.set(instance.name, instance.nextAlarm);
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
@@ -191,9 +214,9 @@ export class TypeAlarms {
   }
 
   /**
-   * Ends the backoff of an actor that an operator has stopped.
+   * Ends the backoff of an actor's alarms after an operator's repair has stopped the actor.
    *
-   * @param alarms its present alarms, if they have changed
+   * @param alarms the actor's present alarms, if the repair has changed them
    */
   repaired(name: string, alarms?: readonly StoredAlarm[]): void {
     this.rules.hungTasks.forget(name);
@@ -207,12 +230,12 @@ export class TypeAlarms {
     this.#timers.set(name, alarms.length === 0 ? undefined : { at, nextAt: at });
   }
 
-  /** Whether an alarm waits for the actor, or is being handled. */
+  /** Whether an alarm of the actor is due: the alarm waits for its turn, or is being handled. */
   isWaking(name: string): boolean {
     return this.#timers.isDue(name);
   }
 
-  /** Keeps listing for a while, because a commit that is still in flight may store an alarm. */
+  /** Makes the next listings ask the store in any case, because a commit that is still in flight may store an alarm. */
   doubt(): void {
     this.#stored?.expectLateCommit();
   }
@@ -242,7 +265,7 @@ export class TypeAlarms {
     this.#slow.stop();
   }
 
-  /** Undefined for a singleton. */
+  /** Returns the key of an entity, for reports. Undefined for a singleton. */
   #keyOf(name: string): string | undefined {
     const { single, storage } = this.#context.type;
     return single === undefined ? storage?.keyOf(name) : undefined;
@@ -252,7 +275,7 @@ export class TypeAlarms {
     const key = this.#keyOf(name);
     if (interruptions < 2 || key === undefined) return;
     this.#isUsed = true;
-    // Keep the suspicion beyond the latest time of the next attempt.
+    // Let the members remember the suspicion until well after the latest time at which the next attempt can begin.
     const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
     this.#context.node.suspected.tell({ type: this.#context.type.name, key, interruptions, forMs });
   }
@@ -292,7 +315,7 @@ export class TypeAlarms {
       for (const number of this.#open)
         shards[number]?.states.alarms.due(until, (name, at) => this.#timers.list(name, at));
     } else {
-      // The queue has logged and counted the error.
+      // Try a failed listing again soon. The store's queue has logged and counted the error already.
       await this.#stored.list(until).catch(() => {
         this.#context.session?.suspect();
         this.#hasListingFailed = true;
@@ -311,13 +334,14 @@ export class TypeAlarms {
       const shard = type.slotOf(nameOf(key));
       if (shards?.has(shard) !== false || this.#open.has(shard)) {
         const running = this.#context.slots[shard]?.residents.get(nameOf(key))?.stored;
-        // The store lists a task as due for as long as it runs.
+        // The store lists a task as due for as long as it runs. So if the actor has running tasks, ask the instance for
+        // its next alarm instead.
         if (running?.contents.runningTasks?.size) this.#timers.set(running.name, running.nextAlarm);
         else this.#timers.list(nameOf(key), at);
         return;
       }
-      // Pass the alarm to the owner of its key. The shard depends on the name of the type, so a rename with SQL leaves
-      // the wrong one.
+      // The alarm is stored under a wrong shard, so pass it to the owner of its key. The shard of a key depends on the
+      // name of the type, and a rename with SQL does not update it.
       const owner = type.choose(shard);
       if (owner !== undefined) node.tell(owner, { collection, key, at });
       if (this.#hasStrays) return;
@@ -334,8 +358,8 @@ export class TypeAlarms {
     const { services, slots: shards, type } = this.#context;
     const shard = shards[type.slotOf(name)] as AlarmedShard;
     this.#isUsed = true;
-    // Drop the timer if the shard is closed, or the singleton does not run. The shard is listed again when it opens. A
-    // singleton starts by itself, and then knows its alarms.
+    // Drop the timer if the shard is closed on this node, or the singleton does not run. No alarm is lost: the shard is
+    // listed again when it opens, and a singleton starts by itself and then loads its alarms.
     const isHere = shard.isOpen && (type.single === undefined || shard.residents.has(name));
     if (!shard.isOpen) this.#failing.delete(name);
     if (!isHere) {
@@ -379,7 +403,7 @@ export class TypeAlarms {
     let instance: AlarmedInstance | undefined;
     let hasThrown = false;
     let isDone = false;
-    // Report only the first outcome: a handler that was given up may still end.
+    // Report only the first outcome, because a handler that the node has stopped waiting for may still end later.
     const done = (woken: Woken) => {
       if (isDone) return;
       isDone = true;
@@ -407,13 +431,15 @@ export class TypeAlarms {
         this.#slow.began(name);
         this.#holdTasksForMove(running);
         const runTask = (begun: NamedAlarm) => {
-          // Ask again, because a move may have become due while the attempt was stored.
+          // Check again whether the task has to wait for a move, which may have become due while the attempt was
+          // stored.
           this.#holdTasksForMove(running);
           tasks.run(running, actor, begun, (isDone) => this.#taskEnded(running, isDone));
         };
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts, runTask));
         const fired = await firing.finally(() => this.#slow.ended(name));
-        // If no alarm was due, check the record's version: the store may have an alarm unknown to this instance.
+        // If no alarm was due, have the store check the record's version. Another instance may have written the record,
+        // and stored an alarm that this instance does not know.
         const { holdsTasks, runningTasks } = running.contents;
         if (fired === undefined && !running.attempts.isWaiting && !runningTasks?.size && !holdsTasks) running.verify();
         return fired;
@@ -432,8 +458,8 @@ export class TypeAlarms {
         // Log an error of the constructor. Normally a caller gets that error, and an alarm has no caller.
         if (!hasThrown && code === undefined)
           services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
-        // Leave the alarm to the cluster that holds the shard. If that cluster does not fire the alarm, a later listing
-        // finds it again.
+        // Another cluster holds the lock of the shard, so leave the alarm to that cluster. If it does not fire the
+        // alarm, a later listing finds the alarm again.
         if (startFailure(error)?.cause instanceof ForeignLockError) {
           this.#stored?.expect();
           return done({ next: undefined });
@@ -447,7 +473,10 @@ export class TypeAlarms {
   }
 }
 
-/** An error of the runtime, or that of the failed start which it reports. */
+/**
+ * Finds the error of Rollcall that says why an alarm was not delivered. If the actor has stopped because its start
+ * failed, that is the error of the start. Undefined for an error of the program.
+ */
 function startFailure(error: unknown): ActorError | undefined {
   if (!isActorError(error)) return undefined;
   return error.code === "ACTOR_STOPPED" && error.cause !== undefined ? startFailure(error.cause) : error;
