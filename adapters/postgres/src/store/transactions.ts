@@ -23,7 +23,10 @@ const DISK_FULL = "53100";
 const NO_RIGHT = "42501";
 /** More than the idle connections of a usual pool, which may all be closed. */
 const MAX_RETRIES = 32;
-/** Others cannot hold all strings, so one key would fail the batch of many. `SQL_ASCII` keeps the bytes as they are. */
+/**
+ * The database encodings that the store accepts. Other encodings cannot represent every string, so a single key could
+ * make a whole batch fail. `SQL_ASCII` is safe because it stores bytes unchanged.
+ */
 const ENCODINGS = ["UTF8", "SQL_ASCII"];
 /** At a stricter level, a statement would not see the transaction for which it has waited. */
 const BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
