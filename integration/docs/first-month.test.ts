@@ -36,7 +36,7 @@ it.for([
 
 it("the journal of the page on lifecycles writes its lines in order, and stops when it is closed", async () => {
   const page = (await import(exampleModule("actors/lifecycle", "class Journal"))) as { Journal: typeof Journal };
-  const [system] = (await startNodes(1, onTestFinished)) as [ClusterSystem];
+  const [system] = (await startNodes(2, onTestFinished)) as [ClusterSystem];
   const path = join(temporaryFolder("journal", onTestFinished), "journal");
   const journal = system.spawn(page.Journal, path);
   const stopped = new Promise((resolve) => system.watchTermination(journal, resolve));
