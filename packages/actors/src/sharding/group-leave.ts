@@ -5,8 +5,8 @@ import type { Shard, ShardHost } from "./shard.js";
 import type { ShardTable } from "./shard-table.js";
 
 /**
- * How long a leaving node waits in all for the next owners to claim its shards, as a multiple of `claimRetryMs`. The
- * remaining shards then stop without a claim.
+ * The longest time that a leaving node waits for the next owners to claim its shards, as a multiple of `claimRetryMs`.
+ * The remaining shards then stop without a claim.
  */
 const RETRIES_OF_LEAVING = 4;
 
@@ -22,7 +22,7 @@ interface LeavingGroup extends ShardHost {
  * claim.
  */
 export class GroupLeave {
-  /** Whether this node no longer waits for the next owners to claim its shards. */
+  /** Whether this node has stopped waiting for the next owners to claim its shards, and stops the rest unasked. */
   isUnclaimed = false;
   /**
    * Lets the leave check whether all shards have gone. The group has to call it whenever shards may have changed phase.
@@ -62,8 +62,8 @@ export class GroupLeave {
     awaitClaims();
     await this.#untilIdle(awaitClaims);
     timer.stop();
-    // Wait for the end of the turn, when the last grants are sent. While the registry is unavailable, the next fences
-    // depend on these grants.
+    // Wait for the end of this turn of the event loop, when the last grants are sent. While the registry is
+    // unavailable, the next owners need these grants to get higher fencing tokens.
     if (type.single === undefined && !group.isStopped) await turns.next();
     if (group.storage !== undefined && !group.isStopped) await group.storage.returned();
   }
@@ -100,8 +100,9 @@ export class GroupLeave {
   }
 
   /**
-   * Tells all members the highest generation of these shards, in a grant that matches no claim. A node that claims the
-   * shards after this node has left then still gets higher fences (fencing tokens).
+   * Ensures that a node which claims these shards after this node has left still gets higher fences (fencing tokens).
+   * To that end, sends all members the shards' highest generation (the counter behind the fences), in a grant that
+   * matches no claim.
    */
   #tellGeneration(slots: readonly number[]): void {
     const { protocol, table, type } = this.#group;

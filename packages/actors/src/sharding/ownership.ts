@@ -12,7 +12,7 @@ import { willLeave } from "./hosts/host-tags.js";
 import { PreVote, TRIAL_TYPE } from "./moves/pre-vote.js";
 import { ShardGroup } from "./shard-group.js";
 
-/** Maximum size of a state's part in one message, in bytes. */
+/** Maximum size of the parts in which a handed-over state travels to its next owner, in bytes. */
 const PART_BYTES = 256 * 1024;
 const UNSAVED_STATES =
   "what onPassivate has returned is lost, because a store does not save it, and no other node has taken it over. Write what has to survive a restart with this.context.storage.set()";
@@ -36,8 +36,9 @@ export class Ownership {
    */
   readonly #claimants = new Set<string>();
   /**
-   * Claims for types that this node does not host, and that it may not grant yet: a member that is down may still run
-   * the shard, or the claimant knows other members. Only the latest claim of a sender for a shard is kept.
+   * Claims for types that this node does not host, kept to be granted later. A grant now could let a shard run twice: a
+   * member that is down may still run it, or the claimant knows other members than this node. Only the latest claim of
+   * a sender for a shard is kept.
    */
   readonly #deferred = new Map<string, readonly [from: string, type: string, shard: number, ClaimMessage]>();
   /** How far the shutdown has got. `handed-over`: the states were offered, and no member wants those that are left. */
@@ -142,8 +143,8 @@ export class Ownership {
   }
 
   /**
-   * @internal Sends a trial claim (see `PreVote`), and resolves when all members have granted it. The members have then
-   * also read all earlier claims of this node.
+   * @internal Resolves when all members have responded to a trial claim (see `PreVote`). They have then also read all
+   * earlier claims of this node, so the caller can tell whether they keep up with its messages.
    */
   async preVoted(): Promise<void> {
     this.#preVote.ask();
@@ -179,7 +180,10 @@ export class Ownership {
     }
   }
 
-  /** Grants a claim for a type that this node does not host. The grants name the states that this node holds. */
+  /**
+   * Grants a claim for a type that this node does not host. The grants name the handed-over states that this node holds
+   * for these shards, so that the claimant can fetch them.
+   */
   #grantUnhosted(to: string, type: string, shards: readonly number[], claim: number): void {
     const nameOf = (shard: number) => this.#protocol.stateName(type, shard);
     for (const alike of Map.groupBy(shards, (shard) => this.states.knows(nameOf(shard)) && shard).values()) {
@@ -194,7 +198,10 @@ export class Ownership {
     return grantorsOf(this.#services.node, this.#protocol, this.#claimants);
   }
 
-  /** Whether the shards let this node begin its leave: they can move now, or they would gain nothing from a wait. */
+  /**
+   * Whether this node may begin its leave: the next owners could start its shards now, or waiting would not help. Sends
+   * a trial claim to find that out.
+   */
   #mayLeave(): boolean {
     const groups = [...this.#groups.values()];
     if (!groups.some(({ delays, slots: shards }) => delays?.mayDelay && shards.some(({ runs }) => runs))) return true;
@@ -230,7 +237,7 @@ export class Ownership {
     const { countStates, noun, slotOf } = this.#protocol;
     const { handover, node } = this.#services;
     let states = 0;
-    /** For each type that loses a result of `onPassivate`, whether it has a store. */
+    /** The types that lose a result of `onPassivate`, and whether each has a store. Those with one get a warning. */
     const losers = new Map<string, boolean>();
     for (const [type, group] of this.#groups) {
       if ([...group.table.distinct].some((shard) => shard.states.size > 0)) losers.set(type, hasStore(group));
@@ -250,7 +257,7 @@ export class Ownership {
       const advice = "Look for slow hooks and busy members, or raise settings.leave.stepTimeoutMs";
       node.logger.error(details, `states are lost: the time for the handover is up. ${advice}`);
     } else if (states > 0) node.logger.info(details, "states are lost: no member is left that can hold them");
-    // A program that has set a store expects that a restart loses nothing.
+    // Warn for types with a store, because their program probably expects that a restart loses nothing.
     const types = [...losers.keys()].filter((type) => losers.get(type));
     if (types.length > 0) node.logger.warn({ types }, UNSAVED_STATES);
     this.#phase = "stopped";

@@ -7,11 +7,15 @@ import type { OwnershipMachineContext } from "./grants/machine-context.js";
 import type { HandoverStates } from "./handover/handover-states.js";
 
 /**
- * How long a shard of entities waits after it has yielded to another claimant, in milliseconds. The wait is short,
- * because nodes that start together each claim shards that they will not own once they know the others.
+ * How long this node waits before it claims a shard of entities again, after it has given way to another node's claim.
+ * In milliseconds. The wait is short, because nodes that start together each claim shards that they will not own once
+ * they know the others.
  */
 const YIELD_MS = 20;
-/** A leaving node with at most this many actors stops them all at once, and not shard by shard in the background. */
+/**
+ * With at most this many actors on the node, shards that have to stop without a next owner all stop at once. With more,
+ * they take turns in the background, so that they do not hold up the shards that calls wait for.
+ */
 const FEW_ACTORS = 100;
 
 interface DecidedShard {
@@ -54,7 +58,10 @@ export class ShardContext implements OwnershipMachineContext {
    * although no call waits for it, because the workers may be running nowhere.
    */
   hasStoppedWorkers = false;
-  /** Whether the owner has actors in these shards, and so has asked this node to claim them one by one. */
+  /**
+   * Whether the present owner has asked this node to claim these shards one by one, so that their actors do not all
+   * stop at once.
+   */
   isClaimedSingly = false;
   readonly #shard: DecidedShard;
   #turnToStop: "awaited" | "now" | undefined;
@@ -99,9 +106,9 @@ export class ShardContext implements OwnershipMachineContext {
   }
 
   /**
-   * Whether a shard that no node has claimed may stop now. If the node has many actors, a shard with actors waits for
-   * its turn in `BackgroundSteps`. Thousands of shards that stop together would hold up the few shards that calls wait
-   * for.
+   * Whether a shard that has to stop without a next owner may stop now. If the node has many actors, a shard with
+   * actors waits for its turn in `BackgroundSteps`. Thousands of shards that stop together would hold up the few shards
+   * that calls wait for.
    */
   mayStopUnclaimed(): boolean {
     if (this.#shard.residents.size === 0 || this.#turnToStop === "now") return true;
@@ -123,8 +130,8 @@ export class ShardContext implements OwnershipMachineContext {
 
   send(to: string, message: OwnershipMessage): void {
     const { host, inheritance, number, numbers, states } = this.#shard;
-    // Report the states that remain at a grant as lost. A singleton that has stopped itself may have left a state that
-    // cannot be sent.
+    // A grant lets another node start the shard, so report the states that were not packed for that node as lost. A
+    // singleton that has stopped itself may have left a state that cannot be sent.
     if (message.kind === "grant" && states.size > 0) states.lose([...states.names]);
     if (message.kind === "grant") inheritance?.granted(to);
     const isSet = numbers.length > 1 || (message.kind === "claim" && !message.active && this.isBulk);

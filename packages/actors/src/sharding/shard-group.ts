@@ -77,18 +77,18 @@ export class ShardGroup implements ShardHost, ActivationHost {
   isLeaving = false;
   isStopped = false;
   /**
-   * @internal Whether an actor of this type has read its fence (fencing token) on this node. The next owners then
-   * always need the grants of this node, because only a grant ensures that their fences are higher.
+   * @internal Whether an actor of this type has read its fence (fencing token) on this node. The next owners then have
+   * to wait for this node's grants even if it is cordoned, because only a grant ensures that their fences are higher.
    */
   hasGivenFence = false;
   /** The storage of the type. A type without a store gets it only when an actor needs alarms. */
   storage: TypeStorage | undefined;
   readonly #timer: DeadlineTimer;
-  /** Paces the claims that this node receives while it shuts down. Set only for entities with a store. */
+  /** Lets this node give up claimed shards one at a time while it shuts down. Set only for entities with a store. */
   readonly #deferred: DeferredClaims | undefined;
   /**
-   * The `Shard` objects that were just split off a shared object. `#settled` passes their state on too, because the
-   * original may have had a change that was not passed on yet.
+   * The `Shard` objects that were just split off an object that several unused shards share. `#settled` tells the
+   * storage and the workers about these too, because the original may have had a change that was not reported yet.
    */
   #copies: Shard[] = [];
   readonly #timers = new Set<DeadlineTimer>();
@@ -97,13 +97,14 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** The result of `type.choices()` at the last review. A different result means that owners may have changed. */
   #choices: unknown;
   readonly #leave: GroupLeave;
-  /** Stops watching for other hosts that have a store for this type. Set only if the type has no store on this node. */
+  /** Ends the check that warns if other hosts have a store for this type. Set only if this node has none for it. */
   readonly #unwatchStoredHosts: (() => void) | undefined;
 
   /**
    * Creates the shards of a type, all unowned.
    *
-   * @param claimants the members that have claimed a shard of this node's types while this node saw them as joining
+   * @param claimants the members that have claimed a shard while this node saw them as joining. They may own shards, so
+   * this node needs their grants even if they do not respond
    */
   constructor(
     services: ActorServices,
@@ -141,7 +142,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.table = new ShardTable(this, (copy, original) => {
       this.delays?.copied(copy, original);
       if (this.takeovers.isWaiting(original)) this.takeovers.enqueue(copy);
-      // Drop the copies that were merged again. Each new key can make one, and the next `#settled` may be seconds away.
+      // Keep the list short by dropping the copies that were merged again. Each new key can make a copy, and `#settled`
+      // may not empty the list for seconds.
       if (this.#copies.push(copy) > 2 * type.slots)
         this.#copies = this.#copies.filter(({ numbers }) => numbers.length > 0);
     });
@@ -153,7 +155,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     else this.#unwatchStoredHosts = warnOfStoredHosts(services, collectionOf(type));
   }
 
-  /** Whether the program has raised the time limit of hooks. */
+  /** Whether the program has raised `hookTimeoutMs` for this type, so that the node does not warn of its slow hooks. */
   get hasSlowHooks(): boolean {
     return this.hookTimeoutMs > OWNERSHIP_LIMITS.hookTimeoutMs;
   }
@@ -167,13 +169,17 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   /**
-   * Returns an object that stands only for this shard, and so may be changed. Undefined if the type has no such shard.
+   * Returns the `Shard` with this number in a form that may be changed: if it shares an object with other unused
+   * shards, it gets its own first. Undefined if the type has no such shard.
    */
   shardAt(number: number): Shard | undefined {
     return this.slots[number] && this.table.alone(number);
   }
 
-  /** Claims these shards one by one, as their owner has requested with `OwnershipProtocol.askSingly`. */
+  /**
+   * Handles an owner's request to claim these shards one by one, so that their actors do not all stop at once. See
+   * `OwnershipProtocol.askSingly`.
+   */
   claimSingly(from: string, numbers: readonly number[]): void {
     this.type.choices();
     for (const shard of this.table.covering(this.table.claiming(numbers))) shard.claimSingly(from);
@@ -213,8 +219,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
         for (const activation of activations()) activation.halt();
       });
     }
-    // Skip the shards of entities that simply keep running here. The guard also changes whenever a member is late,
-    // which does not affect them.
+    // To save work, skip the shards of entities that simply keep running here. This method is also called whenever a
+    // member responds late, which does not affect them.
     this.reviewSlots([...this.table.distinct].filter((shard) => !(this.#hasEntities && shard.isUndisturbed)));
   }
 
@@ -248,7 +254,10 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.update([...this.table.distinct], change);
   }
 
-  /** @internal Repeats the claims to a member whose connection was opened or replaced. */
+  /**
+   * @internal Repeats the unanswered claims to a member whose connection was opened or replaced, because they may be
+   * lost.
+   */
   connected(nodeId: string): void {
     this.type.choices();
     const asking = [...this.table.distinct].filter(({ machine }) => machine.phase !== "idle" && !machine.isConfirmed);
@@ -262,7 +271,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const changed: Shard[] = [];
     const inUse: number[] = [];
     for (const [number, message] of messages) {
-      // Actors stop only for the claim of a single shard. The next owner, or `DeferredClaims`, paces those claims.
+      // Do not stop the actors of many shards for one claim, because all would pause at once. Ask for single claims
+      // instead, which the next owner or `DeferredClaims` paces. A cordoned node serves no calls anyway.
       const isBulk = message.kind === "claim" && !message.active && message.slots !== undefined;
       const named = message.slots ?? [number];
       const numbers = (message.kind === "claim" && this.#deferred?.take(from, message, named)) || named;
@@ -277,8 +287,8 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   /**
-   * Splits these shards off their shared object, so that each continues its claim by itself. That happens in a
-   * microtask, when the present step of their machine has ended.
+   * Gives each of these shards a `Shard` object of its own, so that each can continue its claim by itself, as it must
+   * to take over its lock in the store. That happens in a microtask, when the present step of their machine has ended.
    */
   separateSoon(numbers: readonly number[]): void {
     const all = [...numbers];
@@ -300,10 +310,14 @@ export class ShardGroup implements ShardHost, ActivationHost {
     return this.type.storage?.store !== undefined && activation?.hasStopHook === false && !activation.hasTasks;
   }
 
-  /** Takes a call for an actor that does not run, or is stopping. */
+  /**
+   * Takes a call for an actor that does not run, or is stopping. Starts the actor, lets the call wait, or refuses it. A
+   * waiting call makes this node claim the shard sooner.
+   */
   deliver(shard: Shard, name: string, held: HeldCall): void {
     this.type.choices();
-    // Bring the shard's owner up to date first. It may have been split off an object whose placement was not followed.
+    // Bring the shard's chosen owner up to date first, or the call could be refused wrongly. Unused shards that share
+    // an object can skip reviews (`#isDormant`), so their owner may be outdated.
     if (shard.machine.phase === "idle" && !shard.move.isChosen(this.#choose(shard.number))) shard.review();
     shard.calls.take(name, held);
     const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
@@ -374,14 +388,15 @@ export class ShardGroup implements ShardHost, ActivationHost {
 
   /**
    * Whether the actors are entities, and neither a singleton nor workers. Entities start only for a call or an alarm,
-   * so a shard whose owner has not changed needs no review.
+   * so the group can skip some reviews of shards whose owner has not changed.
    */
   get #hasEntities(): boolean {
     return (this.type.single ?? this.type.workers) === undefined;
   }
 
   #wake(now: number): void {
-    // Recompute which members have to grant first: a joining member that has not responded may be left out by now.
+    // First recompute which members have to grant claims: a joining member that has not responded may be left out by
+    // now, and then no longer holds the shards up.
     this.review();
     const due: Shard[] = [];
     let next = Infinity;
@@ -397,16 +412,16 @@ export class ShardGroup implements ShardHost, ActivationHost {
     this.#leave.isUnclaimed ? undefined : this.type.choose(number);
 
   /**
-   * Whether a shared object can skip reviews: this node runs none of its shards and would claim none of them now, so it
-   * need not compute their owners.
+   * Whether an object that stands for several unused shards can skip the computation of their owners, to save work:
+   * this node runs none of these shards, and would claim none of them now.
    */
   #isDormant({ machine, numbers }: Shard): boolean {
     return numbers.length > 1 && machine.phase === "idle" && (this.isLeaving || this.type.mayClaim?.() === false);
   }
 
   /**
-   * Splits an object that stands for several shards, so that the shards of each part have the same chosen owner. Does
-   * nothing if the object was already split for the present choices.
+   * Splits an object that stands for several unused shards by their chosen owners, because its one state machine can
+   * follow only one owner. Does nothing if the object was already split for the present choices.
    */
   #divide(shard: Shard): Shard[] {
     if (shard.dividedFor === this.#choices) return [shard];
@@ -430,9 +445,9 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   /**
-   * Applies `step` to each `Shard` object, except those that have been merged away. Shared objects come first: the step
-   * of a single shard can run a hook that calls a blank shard, and the copy that is then split off must not miss the
-   * step.
+   * Applies `step` to each `Shard` object, except those that have been merged into another one. Objects that several
+   * unused shards share come first: the step of a single shard can run a hook that calls an unused shard, and the copy
+   * that is then split off must not miss the step.
    */
   #step(shards: readonly Shard[], step: (shard: Shard) => void): void {
     const singles: Shard[] = [];
@@ -451,7 +466,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     for (const { machine } of shards) if (machine.nextAt < next) next = machine.nextAt;
     const roomAt = this.takeovers.admit(now, (shard) => {
       if (shard.machine.phase !== "claiming") return;
-      // Split one shard off a shared object, and let it proceed. The remaining shards wait again.
+      // Take over one shard at a time. If several shards share this object, split one off, and the others wait again.
       for (const { machine } of new Set([this.table.alone(shard.number), shard])) {
         machine.proceed(now);
         next = Math.min(next, machine.nextAt);

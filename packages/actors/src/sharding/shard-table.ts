@@ -3,8 +3,8 @@ import { queueMicrotask } from "@rollcall/core/internal";
 import { Shard, type ShardHost } from "./shard.js";
 
 /**
- * When the objects of unused (blank) shards are merged again, to save memory and messages: `afterMs` milliseconds after
- * a split, or after half as many changes as there are `Shard` objects, but at least `changes` changes.
+ * When unused shards are merged into shared objects again, to save memory and messages: `afterMs` milliseconds after a
+ * split, or after half as many changes (splits, starts, stops) as there are `Shard` objects, but at least `changes`.
  */
 const MERGE = { afterMs: 15_000, changes: 8 };
 
@@ -35,7 +35,8 @@ export class ShardTable {
     this.distinct = new Set(this.byNumber);
     this.#timer = new DeadlineTimer(host.services.node.clock, (now) => {
       host.type.choices();
-      // Review the blank shards before the merge, so that `LockInheritance` forgets which nodes claimed them earlier.
+      // Review the unused shards first, so that `LockInheritance` forgets which nodes claimed them long ago. That list
+      // would keep shards from being merged that are otherwise alike.
       host.reviewSlots([...this.distinct].filter(({ isBlank }) => isBlank));
       this.#merge();
       const mayChange = (shard: Shard) => shard.restingState() === undefined || shard.inheritance?.isSteady === false;
@@ -55,8 +56,8 @@ export class ShardTable {
   }
 
   /**
-   * Returns objects that together stand for exactly these shards, and splits shared objects where necessary. Leaves out
-   * numbers that the type does not have.
+   * Returns `Shard` objects that together stand for exactly these shards, so that a message about them affects no other
+   * shard. Splits shared objects where necessary. Leaves out numbers that the type does not have.
    */
   covering(numbers: readonly number[]): Shard[] {
     const [first = -1] = numbers;
@@ -76,8 +77,8 @@ export class ShardTable {
   }
 
   /**
-   * Counts a change towards the next merge: an object was split, or has started or stopped. Starts and stops count
-   * because objects that are split during a claim can be merged only after that claim.
+   * Counts a split, start or stop of a `Shard` object. After enough of them, merges the objects of unused shards again,
+   * to save memory. Starts and stops count because objects that are split during a claim can be merged only after it.
    */
   changed(): void {
     if (--this.#changesUntilMerge === 0 && this.#host.protocol.askSingly) queueMicrotask(() => this.#merge());
@@ -88,8 +89,8 @@ export class ShardTable {
   }
 
   /**
-   * Replaces the objects of blank shards that are in the same steady state by one shared object. No caller may be
-   * holding one of the replaced objects.
+   * Saves memory and messages by replacing the objects of unused shards that are in the same steady state by one shared
+   * object. No caller may be holding one of the replaced objects.
    */
   #merge(): void {
     for (const [state, shards] of Map.groupBy(this.distinct, (shard) => shard.restingState())) {

@@ -37,7 +37,8 @@ export function activationClass(
     const activation = activationOf(this.context.id.name) as Activation;
     activations.set(this, activation);
     activation.hasStopHook = ((fields.get(this) ?? prototype).onStop ?? this.onPassivate) !== undefined;
-    // Spread the starts over several turns: thousands of entities start or stop together when shards move.
+    // Spread the starts over several turns of the event loop, so that they do not block it: thousands of entities start
+    // or stop together when shards move.
     if (!turns.tryStep()) await turns.step();
     await activation.start(this, (fields.get(this) ?? prototype).onStart);
   }

@@ -1,16 +1,19 @@
 import type { OwnershipMachine } from "../grants/ownership-machine.js";
 import type { Activation, ActivationHost } from "./activation.js";
 
-/** How long actors wait for the members to confirm a new fence, in milliseconds. Then they start with the old one. */
+/**
+ * How long actors wait for the members to confirm a new fencing token, in milliseconds. Then they start with the old
+ * one, so that a silent member does not block them.
+ */
 const PATIENCE_MS = 1_000;
 /**
- * For this long after a shard has renewed its fence, a failed start is not blamed on an outdated fence. In
- * milliseconds.
+ * For this long after a shard has renewed its fencing token, a failed start with that token is not blamed on the token.
+ * An actor that always fails would otherwise cause renewals for ever. In milliseconds.
  */
 const FRESH_MS = 5_000;
 /**
- * How many actors of a shard may be noted as needing a new fence before their next start. With more, the shard renews
- * its fence at once, without waiting for a call.
+ * Bounds the list of a shard's actors that need a new fencing token before their next start. With more, the shard
+ * renews its token at once, without waiting for a call.
  */
 const MAX_DOUBTED = 32;
 
@@ -30,7 +33,7 @@ export interface FencedShard {
 export class ShardFence {
   readonly #shard: FencedShard;
   #doubted: Set<string> | undefined;
-  /** The names of the actors that may not start before the renewal of the fence that is in progress has ended. */
+  /** The names of the actors that may not start before the shard has the new fencing token that it is getting now. */
   #renewing: ReadonlySet<string> | undefined;
   #renewedAt = Number.NEGATIVE_INFINITY;
   #waiting: ((isOwner: boolean) => void)[] | undefined;
@@ -56,7 +59,10 @@ export class ShardFence {
     });
   }
 
-  /** Resolves the pending confirmations if the claim is confirmed, or the shard has stopped. */
+  /**
+   * Ends the waits of {@link confirm}: with true if all members have confirmed that this node owns the shard, and with
+   * false if the shard no longer runs here.
+   */
   settled(): void {
     if (this.#waiting === undefined) return;
     const { host, machine } = this.#shard;
@@ -68,8 +74,8 @@ export class ShardFence {
   }
 
   /**
-   * Whether an outdated fence may be why an actor could not start. The actor then gets another attempt, with a new
-   * fence, before its calls fail.
+   * Whether an outdated fencing token may be why an actor could not start. The actor then gets another attempt, with a
+   * new token, before its calls fail.
    */
   mayBeToBlame(activation: Activation | undefined): boolean {
     const { clock, fences } = this.#shard.host.services.node;
@@ -82,15 +88,15 @@ export class ShardFence {
     this.renewBefore(name);
   }
 
-  /** Makes the next instance of the actor wait for a new fence. */
+  /** Makes the next instance of the actor wait for a new fencing token, because the last one may have been outdated. */
   renewBefore(name: string): void {
     this.#doubted ??= new Set();
     if (this.#doubted.add(name).size > MAX_DOUBTED) void this.#renew();
   }
 
   /**
-   * Whether an actor has to wait for a new fence before it starts. Begins the renewal, which updates the shard when
-   * done.
+   * Whether an actor has to wait for a new fencing token before it starts. If so, begins the renewal, which lets the
+   * waiting calls continue when it is done.
    */
   delays(name: string): boolean {
     if (this.#doubted?.has(name)) void this.#renew();

@@ -17,7 +17,10 @@ export interface RepairedShard {
  */
 export class ShardRepairs {
   readonly #shard: RepairedShard;
-  /** For each actor under repair, a promise that resolves when its last queued repair has ended. */
+  /**
+   * For each actor under repair, a promise that resolves when its last queued repair has ended. The next repair waits
+   * for it, and the actor does not start meanwhile.
+   */
   readonly #ends = new Map<string, Promise<unknown>>();
 
   constructor(shard: RepairedShard) {

@@ -25,7 +25,7 @@ const STORE = "$rollcall.store";
 
 /**
  * The database from which actors were loaded, and how often this node had seen it go back in time, as after a restore.
- * States from `onPassivate` are dropped when either changes.
+ * States from `onPassivate` are dropped when either changes, because they could overwrite the restored records.
  */
 interface StoreEpoch {
   readonly id: string | undefined;
@@ -42,7 +42,10 @@ export interface ShardStatesHost {
 
 /** Stands in for a handed-over state that this node cannot decode. The state moves on unchanged to the next owner. */
 class Unreadable {
-  /** The packed state, or a value whose registered types are still encoded. */
+  /**
+   * What is passed on to the next owner: the bytes of a singleton's state, or the value of an entity's state with its
+   * registered types still encoded.
+   */
   readonly content: { readonly bytes: Uint8Array } | { readonly value: unknown };
   readonly error: unknown;
 
@@ -58,12 +61,15 @@ class Unreadable {
  * as a Map.
  */
 export class ShardStates {
-  /** Why a state cannot be read or sent. */
+  /** Says for `explain()` why a state from `onPassivate` cannot be read, or sent to the next owner. */
   problem: string | undefined;
   readonly alarms = new ShardAlarms();
   readonly #host: ShardStatesHost;
   #states = new Map<string, unknown>();
-  /** When each actor left its state at passivation, earliest first. Kept only if the type has `expireMs`. */
+  /**
+   * When each actor returned its state from `onPassivate`, earliest first, to delete the state after `expireMs`. Kept
+   * only if the type has that option.
+   */
   #leftAt: Map<string, number> | undefined;
   #epoch: StoreEpoch | undefined;
 
@@ -223,15 +229,15 @@ export class ShardStates {
       if (state instanceof Unreadable && "bytes" in state.content) return state.content.bytes;
       if (store !== undefined) return packSingle(services, { [ALARMS]: new Map(), state, [STORE]: store });
       if (alarms !== undefined && !this.#losesAlarms()) return packSingle(services, { [ALARMS]: alarms, state });
-      // Wrap a state that has the key `ALARMS` itself, because a node of an earlier release would take it for the
-      // wrapper.
+      // A singleton's state travels with its alarms in a wrapper object with the key `ALARMS`. Also wrap a state that
+      // has this key itself, because a node of an earlier release would take that state for the wrapper.
       const isWrapped = Object.hasOwn(Object(state), ALARMS) && !this.#hasHostWithout("storage");
       return packSingle(services, isWrapped ? { [ALARMS]: new Map(), state } : state);
     }
     const states = new Map(this.#states);
     for (const [name, state] of states) if (state instanceof Unreadable) states.set(name, sendable(state));
-    // Send the ages only if no member is of an older release. Such a node would use the states, and pass their ages on
-    // unchanged.
+    // Send the ages of the states, for `expireMs`, only if no member is of an older release. Such a node would use the
+    // states, and pass their outdated ages on.
     if (this.#leftAt !== undefined && type.mayKeep?.()) {
       const now = services.node.clock.now();
       states.set(AGES, new Map([...this.#leftAt].map(([name, at]) => [name, now - at])));
@@ -282,7 +288,8 @@ export class ShardStates {
 
   /**
    * Whether the state of one actor can be encoded, to find the states that keep a shard from moving. The test adds a
-   * lone surrogate, because one in any state of the shard makes the encoder look at all states again.
+   * lone surrogate (half of a UTF-16 pair), because one in any state of the shard makes the encoder take a second pass
+   * over all states, which can fail too.
    */
   #canPack(name: string): boolean {
     try {
@@ -295,8 +302,8 @@ export class ShardStates {
 }
 
 function singleStates(name: string, value: unknown): Map<string, unknown> {
-  // Recognise the wrapper by the Map under `ALARMS`. Nodes of earlier releases do not wrap a state that has this key
-  // itself, but no parsed JSON has a Map there.
+  // Tell a plain state from the wrapper that carries a state with its alarms: the wrapper has a Map under `ALARMS`.
+  // Nodes of earlier releases do not wrap a state that has this key itself, but no parsed JSON has a Map there.
   if (!(Object(value)[ALARMS] instanceof Map)) return new Map([[name, value]]);
   const { state, ...entries } = value as Record<string, unknown>;
   const states = new Map(Object.entries(entries));
@@ -307,7 +314,7 @@ function sendable(state: unknown): unknown {
   return state instanceof Unreadable && "value" in state.content ? state.content.value : state;
 }
 
-/** Number of actors whose states are in the packed state of a shard. */
+/** Counts the actors with a state or alarms in the packed state of a shard, to report how many are lost. */
 export function countStates(services: ActorServices, bytes: Uint8Array): number {
   const states = encodedStates(services, bytes);
   const names = new Set([...states.keys(), ...((states.get(ALARMS) as PackedAlarms | undefined)?.keys() ?? [])]);
@@ -315,8 +322,8 @@ export function countStates(services: ActorServices, bytes: Uint8Array): number 
 }
 
 /**
- * Whether the packed states of a shard were left by actors with a store. It reads that from the bytes, so it also works
- * for a type that this node does not host.
+ * Whether the packed states of a shard were left by actors with a store, to warn that the store has not saved them when
+ * they are lost. It reads that from the bytes, so it also works for a type that this node does not host.
  */
 export function hasStoreMark(services: ActorServices, bytes: Uint8Array): boolean {
   try {

@@ -31,16 +31,19 @@ export interface ShardType<Activation> extends OwnershipLimits {
    * It is called before each decision, and may call `review` of the group.
    */
   readonly choices: () => unknown;
-  /** Whether another host could take the shards of this node. If not, no move is delayed for a silent member. */
+  /**
+   * Whether another host stays, and could take the shards of this node. If not, a leave or a move has no next owner to
+   * wait for.
+   */
   readonly hasSuccessor?: () => boolean;
   /**
-   * @internal Whether a host is cordoned: it rests because it cannot use its store. Its shards serve no calls, so this
-   * node takes them all at once, and not a few at a time.
+   * @internal Whether a host is cordoned: it has given its keys up because it cannot use its store, or its event loop
+   * is blocked. Its shards serve no calls, so this node takes them all at once, and not a few at a time.
    */
   readonly isResting?: (nodeId: string) => boolean;
   /**
-   * @internal Whether a cordoned host has advertised that no code runs in these shards any more. This node can then
-   * start them without the grant of that host.
+   * @internal Whether a host that had to give its keys up (is cordoned) has advertised that no code runs in these
+   * shards any more. This node can then start them without waiting for the consent (grant) of that host.
    */
   readonly hasVacated?: (nodeId: string, shards: readonly number[]) => boolean;
   /** @internal Stops offering to own shards ahead of a shutdown, if another host stays. See `Host.drain`. */
@@ -61,7 +64,10 @@ export interface ShardType<Activation> extends OwnershipLimits {
    * member runs an older release, which would send its calls to the chosen node.
    */
   readonly mayKeep?: () => boolean;
-  /** Whether this node claims the shards that no call waits for. Default: true. */
+  /**
+   * Whether this node may now claim shards that no call waits for. False postpones moves that may be needless, such as
+   * while further hosts arrive. Default: true.
+   */
   readonly mayClaim?: () => boolean;
   /** How the actors of the type are stored. Without it, actors have neither stored values nor alarms. */
   readonly storage?: ShardStorage | undefined;
@@ -72,9 +78,15 @@ export interface ShardType<Activation> extends OwnershipLimits {
 export interface ShardWorkers {
   /** Tells the supervisor of the workers that a shard may have opened or closed, or have another owner. */
   readonly settled: (shard: number) => void;
-  /** @internal Whether the present run of a worker will end by itself. Without a name: whether a new run would. */
+  /**
+   * @internal Whether the present run of a worker will end by itself, so that a planned move should wait for it.
+   * Without a name: whether a new run would.
+   */
   readonly willFinish?: (name?: string) => boolean;
-  /** Whether the supervisor of the workers holds a reference to the shard. Such a shard must keep its own object. */
+  /**
+   * Whether the supervisor of the workers holds a reference to the `Shard` object. The shard then must not be merged
+   * with unused shards, because a merge replaces that object.
+   */
   readonly isInUse?: (shard: number) => boolean;
 }
 
@@ -85,8 +97,8 @@ export interface SingleActor {
   /** Called when the singleton's instance could not start, unless its store is to blame. */
   readonly onFailedStart?: () => void;
   /**
-   * Whether a member of an older release may hold the singleton's state without saying so in its grant. See
-   * `OwnershipMachineContext.mayHideState`.
+   * Whether a member of an older release may hold the singleton's handed-over state without saying so. This node then
+   * asks the members once more before it starts without a state. See `OwnershipMachineContext.mayHideState`.
    */
   readonly mayHideState: () => boolean;
   /** Whether the actor is a job with a run that a planned move or a shutdown has to wait for. */

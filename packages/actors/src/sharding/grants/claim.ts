@@ -24,12 +24,13 @@ export interface GrantMessage {
   readonly claim: number;
   readonly generation: number;
   /**
-   * Generation of the passivated state that the sender holds for the shard, if any. The claimant fetches the newest.
+   * Set if the sender holds a state that the shard's actors left for their next owner: the generation (version) of that
+   * state. The claimant fetches the newest before it starts.
    */
   readonly holds: number | undefined;
   /**
    * How often the sender has passed a state of this shard to another node. From a change, the claimant can tell that a
-   * state has moved while it collected the grants.
+   * state may have moved while it collected the grants. It then asks again, so as not to start without that state.
    */
   readonly moves: number;
   /**
@@ -43,19 +44,26 @@ export interface GrantMessage {
 /** A node's request for a shard, and the grants so far. With a grant, a member confirms that it runs no instance. */
 export interface Claim {
   readonly number: number;
-  /** Members to which the claim was sent since the last retry. They are not asked again before the next retry. */
+  /** Members to which the claim was sent since the last retry, so that they do not get it again at every event. */
   readonly asked: Set<string>;
-  /** Members that granted the claim, with the generation of the state that each one holds. */
+  /**
+   * Members that have granted the claim, each with the generation (version) of the handed-over state that it holds, if
+   * any. The claimant fetches the newest state.
+   */
   readonly granted: Map<string, number | undefined>;
-  /** How often this node had passed a state of the shard on when the claim began. A change restarts the claim. */
+  /**
+   * How often this node had handed a state of the shard to another node when the claim began. After a change, the claim
+   * restarts, because the grants so far may not name the new holder of the state.
+   */
   readonly ownMoves: number;
   /**
-   * Whether this node knew the floor (the number that fences have to exceed) when the claim began. The claim then
-   * carries a generation that has reached the floor, and can lead to a fence.
+   * Whether the claim can yield a fencing token. That needs the floor (the number that tokens have to exceed) to be
+   * known when the claim begins, so that the claim tells the members a generation that has reached it.
    */
   readonly hasFloor: boolean;
   /**
-   * Whether the shard's state may have moved between two grants, so that no grant names it. The claim then restarts.
+   * Whether the shard's state may have moved between two members while they were asked, so that no grant names it. The
+   * claim then restarts, because the shard would otherwise start without its state.
    */
   isUncertain: boolean;
   /** The node that the state of the last instance is being fetched from. */

@@ -1,8 +1,8 @@
 import type { FenceFloor } from "../../kernel/index.js";
 
 /**
- * The most generations that a member can have used up for one shard without telling the others. The next owner skips
- * this many for each member that has gone, so that its fence is still higher.
+ * How far a member can have raised a shard's generation (the counter behind its fencing tokens) without telling the
+ * others. The next owner skips this many for each member that has gone, so that its token is still higher.
  */
 const UNREPORTED_PER_MEMBER = 8;
 
@@ -20,14 +20,18 @@ export interface GenerationsContext {
  * other all later generations. So a new node can take the floor from another host while the registry is unavailable.
  */
 export class Generations {
-  /** The highest generation that this node knows. */
+  /** The highest generation of the shard that this node has seen. The next fencing token is counted on from it. */
   highest = 0;
   readonly #context: GenerationsContext;
-  /** How much the generation may have grown unnoticed, on members that are gone. The next owner skips this many. */
+  /**
+   * How much the generation may have grown unnoticed, on members that are gone. The next owner skips this many, so that
+   * its fencing token exceeds theirs.
+   */
   #unreported = 0;
   /**
-   * The highest floor for fences that this node has had. `#lastFloorAt` is the number of members that had gone down by
-   * then: the floor is valid only while that number stays the same.
+   * The highest floor (the number that new fencing tokens have to exceed) that this node has had, kept for times when
+   * the registry is unavailable. It is valid only until another member goes down without leaving, so `#lastFloorAt` is
+   * the number of such members at that time.
    */
   #lastFloor = 0;
   #lastFloorAt: number | undefined;
@@ -43,8 +47,8 @@ export class Generations {
   }
 
   /**
-   * The number that the fence of another node has to exceed, which this node sends with its grant. Undefined if this
-   * node has no valid floor itself.
+   * The number that the fencing token of the shard's next owner has to exceed. This node sends it with its grant, so
+   * that the next owner gets a token even while the registry is unavailable. Undefined if this node does not know it.
    */
   floorForOthers(): number | undefined {
     this.floor();
@@ -63,8 +67,9 @@ export class Generations {
   }
 
   /**
-   * @internal Merges the counters of `other` into this object by taking the higher numbers, which is always safe. Both
-   * objects must agree on {@link hasValidFloor}.
+   * @internal Takes over the counters of `other`, when unused shards are merged into one object or split off one. It
+   * keeps the higher numbers, which is safe because fencing tokens only have to grow. In a merge, both objects must
+   * agree on {@link hasValidFloor}.
    */
   absorb(other: Generations): void {
     this.highest = Math.max(this.highest, other.highest);
@@ -78,14 +83,18 @@ export class Generations {
     this.#lastFloorAt = this.#context.downs?.();
   }
 
-  /** Raises the generation to the floor that fences have to exceed. @returns whether a floor is known */
+  /**
+   * Raises the generation to the floor, so that the next fencing token exceeds those of all earlier owners.
+   *
+   * @returns whether a floor is known
+   */
   raiseToFloor(): boolean {
     const floor = this.floor();
     if (typeof floor === "number") this.highest = Math.max(this.highest, floor);
     return typeof floor === "number";
   }
 
-  /** Takes the generation for a new owner of the shard, above all that departed members may have used. */
+  /** Returns the generation for a new owner's fencing token, above all that departed members may have used. */
   forOwner(): number {
     this.highest += this.#unreported + 1;
     this.#unreported = 0;

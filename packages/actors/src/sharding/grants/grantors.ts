@@ -5,10 +5,13 @@ import { viewOf } from "./one-owner.js";
 import type { OwnershipProtocol } from "./ownership-protocol.js";
 
 export interface Grantors {
-  /** Ids of all other members that are not down. `view` is a digest of these members and this node. */
+  /**
+   * Ids of all other members that are not down. `view` is a digest of these members and this node: a claim is granted
+   * only between nodes with the same digest.
+   */
   readonly living: ReadonlySet<string>;
   readonly view: string;
-  /** The members that have to grant a claim of this node. */
+  /** The members that have to confirm that they do not run a shard (grant the claim) before this node starts it. */
   readonly others: ReadonlySet<string>;
 }
 
@@ -36,12 +39,18 @@ export function grantorsOf(
   return { living, others, view: viewOf(node.self.id, living) };
 }
 
-/** Remembers which members had to grant claims when the shards of a type were last reviewed, to detect changes. */
+/**
+ * Remembers which members have to grant this node's claims, so that a type's shards can skip their review after a
+ * change of the cluster that does not affect them.
+ */
 export class ReviewedGrantors {
   /** The members that have to grant a claim. The set is replaced only when it changes, so `===` detects a change. */
   others: ReadonlySet<string> = new Set();
   view = "";
-  /** Members that may have run shards before this node knew them, because two clusters have merged. */
+  /**
+   * Members that were already up when this node first saw them, as after a merge of two clusters. They may run the same
+   * shards, so a shard starts no actor until they have granted its claim.
+   */
   readonly newcomers = new Set<string>();
   readonly #source: Parameters<typeof grantorsOf>;
   #members: ReadonlySet<string> = new Set();

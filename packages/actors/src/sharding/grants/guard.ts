@@ -1,7 +1,10 @@
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 
-/** A guard that allows everything, for a system of an earlier release that has no guard. */
+/**
+ * Stands in for the node's `OwnerGuard`, which suspends actors during a partition, on a system of an earlier release
+ * that has none. It always lets actors run.
+ */
 const UNGUARDED: OwnerGuard = Object.freeze({
   keepsOneSide: false,
   work: "running",
@@ -19,8 +22,8 @@ export function guardOf(node: ActorRuntimeContext): OwnerGuard {
 }
 
 /**
- * Why the guard against partitions lets no instance run or start on this node at present, as part of a sentence for an
- * error or for `explain()`. Undefined if the guard is not in the way.
+ * Says why this node at present runs or starts no singleton or entity, to keep it from running twice during a
+ * partition. The result is part of a sentence for an error or for `explain()`. Undefined if there is no such reason.
  */
 export function whyGuarded({ mayTakeOver, work }: OwnerGuard): string | undefined {
   if (work !== "running") return "this node may be cut off, so it has suspended what it owns";

@@ -3,12 +3,16 @@ import type { ActorRuntimeContext } from "../../kernel/index.js";
 import type { InheritedLock } from "../../storage/index.js";
 import type { OwnershipMachine } from "./ownership-machine.js";
 
-/** Limits a shard's list of the nodes that may have run it: departed nodes stay only among this many last entries. */
+/**
+ * Bounds the memory of a shard's list of the nodes that may have run it: nodes that are no longer members are dropped,
+ * unless they are among this many last entries.
+ */
 const REMEMBERED = 8;
 /**
- * A shard forgets its earlier claimants when one owner has been undisputed for this long, in milliseconds. If that
- * owner had lost the shard, it would have given the lock back by then. Earlier claimants are common, because nodes that
- * start together claim shards that they never get.
+ * After one owner has been undisputed for this long, a shard forgets the nodes that claimed it earlier, so that their
+ * silence cannot delay a failover. In milliseconds. If that owner had lost the shard, it would have given its lock in
+ * the store back by then. Earlier claimants are common, because nodes that start together claim shards that they never
+ * get.
  */
 const STEADY_MS = 10_000;
 
@@ -29,7 +33,9 @@ interface Attempt {
   /** The former owners, now down, from which this attempt may take over the shard's lock. */
   readonly from: readonly string[];
   lock?: InheritedLock | undefined;
-  /** When this node may try again to take the lock from the same nodes. Infinite unless the request has failed. */
+  /**
+   * When this node may ask the store again for the lock of the same former owners. Infinite unless the request failed.
+   */
   againAt: number;
   isPending: boolean;
 }
@@ -55,13 +61,14 @@ interface Attempt {
 export class LockInheritance {
   readonly #shard: InheritingShard;
   /**
-   * The nodes that may have run the shard: those that this node has chosen as its owner or granted it to, in order.
-   * Only the first and the last entry of each node count.
+   * The nodes that may have run the shard: those that this node has chosen as its owner or granted it to, in order. The
+   * order tells whether a silent member can have started the shard after a failed owner. Only the first and the last
+   * entry of each node count.
    */
   #claimants: string[] = [];
   /**
-   * Set if shards with different lists of claimants were merged into one object. The list is then unreliable, so no
-   * lock replaces a grant until the earlier claimants are forgotten.
+   * Set if shards with different `#claimants` were merged into one object. The list is then unreliable, so the shards
+   * wait for the grants of all members until the earlier claimants are forgotten.
    */
   #hasMixedClaimants = false;
   #chosen: string | undefined;
@@ -76,14 +83,17 @@ export class LockInheritance {
     this.#shard = shard;
   }
 
-  /** Whether the shard holds its lock, or asks for it, although it does not run yet. */
+  /**
+   * Whether this node has taken over the shard's lock in the store from a failed owner, or is asking for it. The
+   * storage then must not give the lock back, although the shard does not run yet.
+   */
   get needsLock(): boolean {
     return this.#attempt?.isPending === true || this.#attempt?.lock !== undefined;
   }
 
   /**
-   * Records which node the placement has chosen as the shard's owner. Must be called whenever that choice changes, or a
-   * member goes missing.
+   * Records the shard's chosen owner as a node that may run the shard. Must be called whenever that choice changes, or
+   * a member goes missing.
    */
   chosen(nodeId: string | undefined, now: number): void {
     if (this.#chosen !== undefined && now >= this.#steadySince + STEADY_MS) {
@@ -105,9 +115,9 @@ export class LockInheritance {
   }
 
   /**
-   * Whether the shard may start without the grants of these silent members, because this node has inherited its lock.
-   * If the lock could replace the grants but is not held yet, this method requests it, returns false, and updates the
-   * shard later.
+   * Whether the shard may start without the grants of these silent members, because this node has taken over the failed
+   * owner's lock in the store. If that lock would suffice but is not held yet, this method requests it, returns false,
+   * and updates the shard later.
    */
   replaces(missing: readonly string[]): boolean {
     const { guard, mayStart, services } = this.#shard.host;
@@ -118,19 +128,25 @@ export class LockInheritance {
     if (attempt?.lock !== undefined) return from.includes(attempt.lock.from);
     const isTried = (nodeId: string) => attempt?.from.includes(nodeId) && services.node.clock.now() < attempt.againAt;
     if (attempt?.isPending === true || from.every(isTried)) return false;
-    // Split a shared `Shard` object first, because each shard has a lock of its own.
+    // If several shards share this object, split it first, because each shard has its own lock in the store.
     if (this.#shard.numbers.length > 1) this.#shard.host.separateSoon(this.#shard.numbers);
     else void this.#inherit(from);
     return false;
   }
 
-  /** Ends the attempt to inherit the lock. If the shard runs by now, it keeps the lock as any running shard does. */
+  /**
+   * Ends the attempt to take over the failed owner's lock in the store, because the shard is no longer being claimed.
+   * If the shard runs by now, it keeps the lock as any running shard does.
+   */
   end(): void {
     this.#attempt?.lock?.close();
     this.#attempt = undefined;
   }
 
-  /** Whether the shard remembers at most one node that may have run it, so that it has nothing left to forget. */
+  /**
+   * Whether the shard remembers at most one node that may have run it, and so has nothing left to forget. `ShardTable`
+   * merges unused shards only if they agree on this, and tries again later while it is false.
+   */
   get isSteady(): boolean {
     return this.#claimants.length <= 1 && !this.#hasMixedClaimants;
   }
@@ -158,8 +174,8 @@ export class LockInheritance {
   }
 
   /**
-   * The former owners whose lock proves that none of these silent members runs the shard. They are the claimants that
-   * have gone down without leaving, and were first noted after all these members were last noted.
+   * Lists the failed owners whose lock in the store would prove that none of these silent members runs the shard: the
+   * nodes in `#claimants` that have gone down without leaving, and first appear after the last entry of these members.
    */
   #lostAfter(members: readonly string[]): string[] {
     const { hasLeft, standing } = this.#shard.host.services.node;

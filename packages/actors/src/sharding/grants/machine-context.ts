@@ -16,7 +16,7 @@ export interface OwnershipMachineContext {
   readonly selfId: string;
   /**
    * @internal Whether the claim is not urgent: no call waits for it, and it does not make the owner stop actors at
-   * once.
+   * once. The machine then skips its first repetitions.
    */
   readonly isBulk?: boolean;
   readonly name: string;
@@ -54,13 +54,19 @@ export interface OwnershipMachineContext {
   readonly mayStopUnclaimed?: () => boolean;
   /** Whether this node may begin to claim the shard. Call `proceed` of the machine when that changes. Default: true. */
   readonly mayClaim?: () => boolean;
-  /** Whether the shard may start on this node now. Call `review` of the machine when that changes. Default: true. */
+  /**
+   * Whether the shard may start on this node now. False, for example, while a member that is down may still run it.
+   * Call `review` of the machine when that changes. Default: true.
+   */
   readonly mayStart?: () => boolean;
-  /** Whether this node may let another node start the shard now. Call `review` when that changes. Default: true. */
+  /**
+   * Whether this node may let another node start the shard now. False while a member that is down may still run it.
+   * Call `review` of the machine when that changes. Default: true.
+   */
   readonly mayGrant?: () => boolean;
   /**
-   * Whether an instance may start without the grants of these members. Call `proceed` when that changes. Default:
-   * false.
+   * Whether an instance may start although these members have not granted the claim, because something else shows that
+   * they do not run the shard, such as its lock in the store. Call `proceed` when that changes. Default: false.
    */
   readonly mayStartWithout?: ((missing: readonly string[]) => boolean) | undefined;
   /**
@@ -74,8 +80,9 @@ export interface OwnershipMachineContext {
    */
   readonly floor?: (() => FenceFloor) | undefined;
   /**
-   * Returns the number of members that went down without leaving (`FenceSource.downs`). While it stays the same, a
-   * floor from an earlier time or from another member is still valid. Default: only `floor` gives fences.
+   * Returns the number of members that went down without leaving (`FenceSource.downs`). They may go on with higher
+   * fencing tokens, so an earlier result of `floor`, or one from another member, is valid only while this number stays
+   * the same. Default: only `floor` gives fences.
    */
   readonly downs?: (() => number) | undefined;
 }

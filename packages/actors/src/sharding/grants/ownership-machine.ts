@@ -14,10 +14,13 @@ import { viewOf } from "./one-owner.js";
 const NO_NODES: readonly string[] = Object.freeze([]);
 const NO_MEMBERS: ReadonlySet<string> = new Set();
 const NO_REPEATS = { count: 0, nextAt: -Infinity };
-/** The longest pause before a running shard repeats its claim to a new member, as a multiple of `retryMs`. */
+/**
+ * A running shard sends its claim to each new member, to find out whether that member runs the shard too. This is the
+ * longest pause between the repetitions of that claim, as a multiple of `retryMs`.
+ */
 const LONGEST_RETRY = 4;
 /**
- * The longest pause before a shard of entities that waits for its grants repeats its claim, as a multiple of `retryMs`.
+ * Caps the backoff with which a shard of entities that waits to start repeats its claim, as a multiple of `retryMs`.
  */
 const LONGEST_REPEAT = 16;
 /** How many of its first repetitions a claim skips if no call waits for it. That spares a busy member the messages. */
@@ -41,23 +44,28 @@ export class OwnershipMachine {
   readonly #context: OwnershipMachineContext;
   readonly #generations: Generations;
   #chosen: string | undefined;
-  /** The node that was the chosen owner before this node, and may still run the shard. Entities ask that node last. */
+  /**
+   * The node that was the chosen owner before this node, and may still run the shard. For entities, this node asks it
+   * last, so that it stops the shard only when all other members have granted the claim.
+   */
   #former: string | undefined;
   #others = NO_MEMBERS;
-  /**
-   * This node's claim of the shard, with the grants so far: the claim in progress, or the one that led to the start.
-   */
+  /** This node's latest claim (its request to run the shard), with the members that have granted it so far. */
   #claim = newClaim(0, 0);
   /**
-   * Claims of other nodes that this node has not granted yet, by node id. Created on demand, like `#moves`, because few
-   * of the many shards need it.
+   * Requests of other nodes to run the shard that this node cannot grant yet, for example because it still runs the
+   * shard. By node id. Created on demand, like `#moves`, because few of the many shards need it.
    */
   #pending: Map<string, ClaimMessage> | undefined;
   /**
-   * How often each member had passed a state of this shard on, as of its last grant. A change reveals a moving state.
+   * How often each member had handed a state of this shard to another node, as of its last grant. After a change, this
+   * node asks all members again, because it could otherwise miss the state and start without it.
    */
   #moves: Map<string, number> | undefined;
-  /** Digest of all members that are not down. Equal on nodes that know the same members. */
+  /**
+   * Digest of all members that are not down. This node grants only claims with the same digest, so that two nodes that
+   * know different members cannot both start the shard.
+   */
   #view = "";
   #notBefore = 0;
   /** How often the running shard has repeated its claim since the members changed. The pause grows with this number. */
@@ -67,18 +75,30 @@ export class OwnershipMachine {
    * chosen owner changed, and when it may repeat the claim next.
    */
   #repeats = NO_REPEATS;
-  /** Whether the present claim has had its extra round, for a state that a member holds without saying so. */
+  /**
+   * Whether this node has already asked all members a second time, in case a member of an older release holds the
+   * shard's state without saying so. It does that only once before a start.
+   */
   #hasAskedAgain = false;
-  /** Whether the instance must stay because its state cannot be handed over. */
+  /**
+   * Whether the instance keeps running here although another node is chosen, because it could not be moved: its actors
+   * could not stop yet, or its state cannot be handed over.
+   */
   #isPinned = false;
-  /** Whether the instance must stop even if its state is lost: this node leaves, or another instance has priority. */
+  /**
+   * Whether the instance must stop even if its state is lost, because another node runs the shard too and has priority.
+   * {@link leave} also sets it.
+   */
   #hasToEnd = false;
-  /** Whether the running shard has to be claimed once more. `#isFenceDue` adds a new fence. See {@link confirm}. */
+  /**
+   * Whether the running shard has to be claimed once more, to check that this node still owns it. With `#isFenceDue`,
+   * that claim also yields a new fencing token. See {@link confirm}.
+   */
   #isClaimDue = false;
   #isFenceDue = false;
   /**
-   * Members that have granted an earlier claim of the running shard, or whose grants it did not need. They do not count
-   * as possible rivals while their grant of the present claim is missing.
+   * Members that are known not to run the shard: they have granted an earlier claim of the running shard, or their
+   * grants were not needed for its start. So {@link isMissing} ignores them while the shard is claimed again.
    */
   #grantedBefore: ReadonlySet<string> | undefined;
 
@@ -87,7 +107,10 @@ export class OwnershipMachine {
     this.#generations = new Generations(context);
   }
 
-  /** The highest generation of the shard that this node knows. It grows with each owner and each handed-over state. */
+  /**
+   * The highest generation of the shard that this node knows: a counter that grows with each owner and each handed-over
+   * state. It yields the fencing tokens, and tells which of two states is newer.
+   */
   get generation(): number {
     return this.#generations.highest;
   }
@@ -101,7 +124,7 @@ export class OwnershipMachine {
     return this.#hasToEnd;
   }
 
-  /** Whether all members have granted the last claim of the active instance. */
+  /** Whether the shard is active here, and all members have confirmed in its latest claim that they do not run it. */
   get isConfirmed(): boolean {
     return this.phase === "active" && !this.#isClaimDue && this.#isGranted();
   }
@@ -114,14 +137,15 @@ export class OwnershipMachine {
   }
 
   /**
-   * Whether any of these members has never granted this node's claim of the shard, and so may run it too. Such a member
-   * may have joined after the shard started.
+   * Whether any of these members may run the shard too, because it has not granted this node's claim, as when it has
+   * joined after the shard started. A member does not count if it has granted an earlier claim of the running shard, or
+   * if its grant was not needed at the start.
    */
   isMissing(nodes: ReadonlySet<string>): boolean {
     return nodes.size > 0 && this.#missing().some((nodeId) => nodes.has(nodeId) && !this.#grantedBefore?.has(nodeId));
   }
 
-  /** Returns a generation higher than all that this node knows. */
+  /** Returns a new highest generation, which marks a state that is handed over as newer than all earlier ones. */
   nextGeneration(): number {
     return ++this.generation;
   }
@@ -244,7 +268,8 @@ export class OwnershipMachine {
   }
 
   /**
-   * Notes that a member still runs the shard. The claim is sent to that member again, after all others have granted.
+   * Notes that a member still runs the shard. The claim is sent to that member again after all others have granted it,
+   * so that the shard stops as late as possible.
    */
   runsOn(nodeId: string, now: number): void {
     this.#former = nodeId;
@@ -275,7 +300,7 @@ export class OwnershipMachine {
     if (this.phase === "claiming" || this.phase === "active") this.#ask(now);
   }
 
-  /** Makes a new machine a copy of another one. */
+  /** Makes a new machine a copy of another one, when shards are split off an object that they have shared. */
   continueFrom(other: OwnershipMachine): void {
     this.phase = other.phase;
     this.fence = other.fence;
@@ -300,8 +325,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * A summary of a machine in a steady state. Machines with the same summary can be merged with {@link absorb}.
-   * Undefined while anything is under way, such as a claim. The name has nothing to do with a resting host.
+   * A summary of the machine's state, to find unused shards that can share one machine: those with the same summary can
+   * be merged with {@link absorb}. Undefined while anything is under way, such as a claim. The name has nothing to do
+   * with a resting host.
    */
   restingState(): string | undefined {
     if (this.#pending?.size || this.#moves?.size || this.#isPinned || this.#isFenceDue) return undefined;
@@ -338,9 +364,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * Whether a running shard that should move has to stop now. A singleton stops at once. A shard of entities runs until
-   * its next owner has claimed it, and so only waits for this node. With no next owner, it stops for any claim, or when
-   * `mayStopUnclaimed` allows that.
+   * Whether a running shard that should move has to stop now. A singleton stops at once. A shard of entities keeps
+   * serving calls until its next owner has claimed it, which keeps its pause short. With no next owner, it stops for
+   * any claim, or when `mayStopUnclaimed` allows that.
    */
   #isAwaited(): boolean {
     if (this.#context.mayTakeOver === undefined) return true;
@@ -366,7 +392,8 @@ export class OwnershipMachine {
     if (newest === 0 && !this.#hasAskedAgain && this.#context.mayHideState?.()) {
       this.#hasAskedAgain = true;
       this.#claimAnew();
-      // The new claim is first sent with the retry, so that the holder has time to choose this node.
+      // Send the new claim only at the next retry, so that an older node that holds the state has time to choose this
+      // node as the owner.
       for (const nodeId of this.#others) this.#claim.asked.add(nodeId);
       this.nextAt = now + retryMs;
       return;
@@ -391,8 +418,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * Takes the generation for a new instance, and returns it if it can be a fence. The other members know the generation
-   * of the claim, so their next generation is higher, even if this node crashes before it sends anything else.
+   * Returns the fencing token for a new instance, or undefined if the claim began before this node knew the number that
+   * tokens have to exceed. The other members know the generation of the claim, so their next token is higher, even if
+   * this node crashes before it sends anything else.
    */
   #nextFence(): number | undefined {
     const generation = this.#generations.forOwner();
@@ -401,8 +429,8 @@ export class OwnershipMachine {
   }
 
   /**
-   * Claims a running shard again: because {@link confirm} has asked for it, or to get a fence for a shard that had to
-   * start before the floor of fences was known.
+   * Claims a running shard again: to check that this node still owns it ({@link confirm}), or to get a fencing token
+   * for a shard that had to start without one.
    */
   #renew(): void {
     const needsFence = (this.fence === undefined || this.#isFenceDue) && typeof this.#generations.floor() === "number";
@@ -427,8 +455,8 @@ export class OwnershipMachine {
     const last = context.mayTakeOver !== undefined && this.phase === "claiming" ? this.#former : undefined;
     let missing = this.#missing();
     if (this.#claim.isUncertain && missing.length === 1 && missing[0] === last) {
-      // Restart the claim now if a state may have moved between the grants. All members must be asked again anyway, and
-      // at this point the owner still runs the instance.
+      // If a state may have moved between the grants, all members must be asked again. Do that before the present owner
+      // is asked, while it still serves calls.
       this.#claimAnew();
       missing = this.#missing();
     }
@@ -502,7 +530,8 @@ export class OwnershipMachine {
     if (claim !== this.#claim.number || !this.#others.has(from)) return;
     if (floor !== undefined) this.#generations.inherit(floor);
     this.#claim.granted.set(from, holds);
-    // The claim is uncertain if the member has passed a state on since its last grant, unless it holds the state now.
+    // If the member has passed a state on since its last grant and holds none now, the grants may miss that state. Mark
+    // the claim, so that all members are asked again.
     if (holds === undefined && moves !== (this.#moves?.get(from) ?? 0)) this.#claim.isUncertain = true;
     if (moves !== 0) this.#moves ??= new Map();
     this.#moves?.set(from, moves);

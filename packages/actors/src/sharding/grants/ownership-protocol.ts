@@ -11,13 +11,13 @@ export interface OwnershipProtocol {
   readonly statesTopic: string;
   readonly send: (to: string, type: string, shard: number, message: OwnershipMessage) => void;
   /**
-   * Tells a node that has claimed several shards at once to claim these one by one, because actors have to stop
-   * for them. Blank shards share a `Shard` object only if this is set.
+   * Tells a node that has claimed several shards at once to claim these one by one, so that their actors do not all
+   * stop together. Unused shards share a `Shard` object only if this is set.
    */
   readonly askSingly?: (to: string, type: string, shards: readonly number[]) => void;
   /**
-   * Whether all members respond to a claim of many shards with `askSingly` where they have actors. False while a member
-   * lacks the feature `shardSets`: that member would stop the actors of all claimed shards at once.
+   * Whether it is safe to claim many shards in one message, because all members respond with `askSingly` where they
+   * have actors. False while a member lacks the feature `shardSets`: it would stop all these actors at once.
    */
   readonly allAskSingly?: () => boolean;
   /** The name under which the passivated state of a shard is held and handed over. `slotOf` is the inverse. */
@@ -25,7 +25,7 @@ export interface OwnershipProtocol {
   readonly slotOf: (stateName: string) => readonly [type: string, shard: number];
   /** Breaks ties: whether `one` has priority over `other` if both run a shard, or both claim it. */
   readonly precedes: (one: UniqueNode, other: UniqueNode) => boolean;
-  /** Whether the grant of a member is needed before a shard starts. */
+  /** Whether a member takes part in claims, so that it has to agree before a shard starts on this node. */
   readonly grants: (nodeId: string) => boolean;
   /** Whether a member takes part in handovers, and so can be offered a passivated state. */
   readonly holdsStates: (nodeId: string) => boolean;
@@ -33,6 +33,9 @@ export interface OwnershipProtocol {
   readonly hosts: (type: string) => Iterable<string>;
   /** Returns the id of the node that should own a shard. */
   readonly nextOwner: (type: string, shard: number) => string | undefined;
-  /** Number of actors whose states are in the state of a shard. */
+  /**
+   * Counts the actors whose states are in the packed state of a shard, to report how many are lost when this node
+   * stops.
+   */
   readonly countStates: (bytes: Uint8Array) => number;
 }

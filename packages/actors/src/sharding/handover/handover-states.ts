@@ -95,14 +95,16 @@ export class HandoverStates {
   readonly #context: HandoverStatesContext;
   readonly #held = new Map<string, HandoverState>();
   /**
-   * By the name of a state: how often this node has passed such a state on, and the receiver and generation of the last
-   * one. Grants report the count, and a repeated `take` is confirmed from the other two.
+   * The states that this node has handed to other nodes, by name. `moves` counts the handovers, so that the next owner
+   * can tell that a state has moved while it looked for it. `to` and `generation` describe the last handover, so that
+   * this node can confirm it again if the first confirmation was lost.
    */
   readonly #given = new Map<string, { readonly moves: number; readonly to: string; readonly generation: number }>();
   readonly #pulls = new Map<string, Pull>();
   /**
-   * The fetches that have all parts, and wait for the holder to confirm that it has given the state up. By the name of
-   * the state; only the first such fetch of each name.
+   * The fetches that have all parts, and wait for the holder to confirm that it has given the state up. Until then the
+   * state must not be used, or two nodes could start from it. By the name of the state; only the first such fetch of
+   * each.
    */
   readonly #arriving = new Map<string, Pull>();
   readonly #offers = new Map<string, Offer>();
@@ -119,8 +121,9 @@ export class HandoverStates {
   }
 
   /**
-   * The generation of the newest state on this node. A state that is fetched but not confirmed counts, because the
-   * previous holder may already have given it up.
+   * The generation (version) of the newest state of this name on this node, by which the next owner chooses the state
+   * to fetch. A state that is fetched but not confirmed counts, because the previous holder may already have given it
+   * up.
    */
   generation(name: string): number | undefined {
     const held = this.#held.get(name)?.generation;
@@ -128,20 +131,25 @@ export class HandoverStates {
     return held === undefined || arriving === undefined ? (held ?? arriving) : Math.max(held, arriving);
   }
 
-  /** Whether a state was fetched completely but not confirmed by its holder. */
+  /**
+   * Whether a state was fetched completely, but may not be used yet: its holder has not confirmed that it gave it up.
+   */
   isArriving(name: string): boolean {
     return this.#arriving.has(name);
   }
 
   /**
-   * How often this node has passed a state of this name to another node. Shows whether a state moved between two
-   * checks.
+   * How often this node has passed a state of this name to another node. From a change, the next owner can tell that
+   * the state has moved while it asked the members who holds it.
    */
   moves(name: string): number {
     return this.#given.get(name)?.moves ?? 0;
   }
 
-  /** Whether this node has a state of this name, or has passed one on. */
+  /**
+   * Whether this node has a state of this name, or has passed one on. Its grants for that shard have to say so, and
+   * therefore cannot be shared with unused shards.
+   */
   knows(name: string): boolean {
     return this.#held.has(name) || this.#arriving.has(name) || this.#given.has(name);
   }
@@ -163,7 +171,7 @@ export class HandoverStates {
     return state;
   }
 
-  /** Removes and returns a state that the caller sends to another node. */
+  /** Removes and returns a state that goes to another node, and records that handover. */
   release(name: string, to: string): HandoverState | undefined {
     const state = this.consume(name);
     if (state !== undefined) this.#given.set(name, { moves: this.moves(name) + 1, to, generation: state.generation });
@@ -306,7 +314,7 @@ export class HandoverStates {
   #taken(from: string, name: string, generation: number): void {
     if (this.#held.get(name)?.generation === generation) this.release(name, from);
     const given = this.#given.get(name);
-    // Confirm a repeated `take`, too. The node asks again if the response was lost.
+    // Confirm the handover for a repeated request, too. The receiver asks again if the response was lost.
     const isGiven = given?.to === from && given.generation === generation;
     this.#send(from, { kind: isGiven ? "taken" : "missing", name, generation });
   }

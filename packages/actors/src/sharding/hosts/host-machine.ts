@@ -26,29 +26,36 @@
  */
 import type { Illness, Vitals } from "../../storage/index.js";
 
-/** How long a node may lack a store that other hosts reach before it rests, in milliseconds. */
+/**
+ * How long a node may fail to reach its store before it rests (leaves its keys to other hosts), if another host can
+ * take them. In milliseconds.
+ */
 const LACK_MS = 10_000;
-/** Periods without the store add up towards `LACK_MS`, unless they are this far apart. In milliseconds. */
+/**
+ * Outages of the store add up towards `LACK_MS`, so that a node with a flaky connection gives its keys up too. The sum
+ * starts again after this long without an outage, in milliseconds.
+ */
 const FORGET_MS = 30_000;
 /**
- * How long a resting node has to be well before it offers to own shards again, in milliseconds. `again` applies after a
- * relapse (see `RELAPSE_MS`), and `first` otherwise.
+ * How long a node that has given its keys up for an illness has to be healthy before it takes keys again, in
+ * milliseconds. The longer `again` normally applies after a relapse (see `RELAPSE_MS`), and `first` otherwise.
  */
 const WELL_MS = { first: 5_000, again: 60_000 };
 /**
- * A rest that begins within this time after the end of the last rest is a relapse, and lasts longer. In milliseconds.
+ * A node that falls ill again within this time after it has recovered has a relapse. It then stays without keys for
+ * longer, so that its keys do not move back and forth. In milliseconds.
  */
 const RELAPSE_MS = 600_000;
 /**
- * For this long after a node has got the keys of a starved member, the node keeps its keys even if it starves too. In
- * milliseconds. The work that blocks the event loop may have come with the keys, and would otherwise move from node to
- * node for ever.
+ * For this long after a node has got the keys of a member with a blocked event loop, the node keeps its keys even if
+ * its own loop is blocked too. In milliseconds. The blocking work may have come with the keys, and would otherwise move
+ * from node to node for ever.
  */
 const FOLLOWS_MS = 20_000;
 
 /**
- * A failure of the program for which a host rests. `start`: a singleton could not start on this host. `version`: a job
- * has failed on a host that runs the same version of the program.
+ * A failure of the program for which a host rests: it leaves the type to other hosts for a while. `start`: a singleton
+ * could not start on this host. `version`: a job has failed on a host that runs the same version of the program.
  */
 export type ProgramFault = "start" | "version";
 export type RestReason = Illness | ProgramFault;
@@ -76,13 +83,16 @@ export class HostMachine {
   hasMismatch = false;
   isLeaving = false;
   /**
-   * How long a node whose readiness checks have never passed waits before it runs the type anyway, after the last ready
-   * or resting host has gone. A healthy replacement may arrive meanwhile. In milliseconds.
+   * How long a node whose readiness checks have never passed waits before it runs the type anyway, after the last host
+   * whose checks have passed has gone. A healthy replacement may arrive meanwhile. In milliseconds.
    */
   patienceMs = 0;
   #isDraining = false;
   #illness: Illness | undefined;
-  /** Whether new processes reach the store and this one does not, as after a change of the password. */
+  /**
+   * Whether new processes reach the store and this one does not, as after a change of the password. Waiting will not
+   * help then, so the host is `unfit` and has to be replaced.
+   */
   #isReplaced = false;
   #lack = { sumMs: 0, at: -Infinity };
   #starvedAt = -Infinity;
@@ -90,8 +100,8 @@ export class HostMachine {
   #recoveredAt = -Infinity;
   #isRelapse = false;
   /**
-   * When this node noticed that the last ready or resting host had gone. `patienceMs` counts from then. Infinite while
-   * there is such a host.
+   * When this node, whose readiness checks have never passed, noticed that no better host is left. It runs the type
+   * itself `patienceMs` later. Infinite while there is a better host.
    */
   #aloneSince = -Infinity;
 
@@ -103,21 +113,26 @@ export class HostMachine {
     return { kind: this.checks === "passed" ? "ready" : "unproven" };
   }
 
-  /** Whether this node cannot use its store, and so leaves the keys of the type to other hosts. */
+  /**
+   * Whether this node serves no calls of the type, and leaves its keys to other hosts: it cannot reach its store, has
+   * another database than they have, or its event loop is blocked.
+   */
   get isCordoned(): boolean {
     return this.hasMismatch || this.#illness !== undefined;
   }
 
   /**
-   * Withdraws the offer of a node that will leave soon, for as long as another host stays. An unproven node keeps its
-   * state, because other nodes cannot see that it drains, and two of them would take turns.
+   * Stops offering to own shards on a node that will leave soon, for as long as another host stays. A node whose
+   * readiness checks have never passed keeps its state: other nodes cannot see that it will leave, so two such nodes
+   * would pass the shards back and forth.
    */
   drain(hasSuccessor: boolean): void {
     this.#isDraining = hasSuccessor && this.checks === "passed";
   }
 
   /**
-   * Takes a report on the health of the store and the event loop, and begins, continues or ends a rest accordingly.
+   * Decides from a report on the health of the store and the event loop whether this node has to leave its keys to
+   * other hosts for a while, or can take keys again.
    *
    * @returns why the node leaves its keys to other hosts. Undefined if the node has no illness
    */
@@ -148,8 +163,8 @@ export class HostMachine {
     // and those shards should move only once it is clear that they have to.
     if (mayOwn && (hasProvenHost === undefined || this.checks === "pending")) return now;
     if (hasProvenHost === undefined) return Infinity;
-    // Without a proven host, the node runs the type: a check may call an entity, and the first nodes of a cluster
-    // would otherwise wait for each other.
+    // If no host has passed its readiness checks, this node runs the type anyway: a check may call an entity, and the
+    // first nodes of a cluster would otherwise wait for each other.
     this.#aloneSince = hasProvenHost ? Infinity : Math.min(this.#aloneSince, now);
     return this.#aloneSince + this.patienceMs;
   }
@@ -172,10 +187,12 @@ export class HostMachine {
 
   #restsUntil({ isCalm, relief, worksSince }: Vitals): number {
     if (relief === "none") return -Infinity;
-    // End the rest of a starved node early if the other hosts are overloaded too, because they need its help.
+    // A node that gave its keys up for a blocked event loop returns sooner if the other hosts are overloaded too,
+    // because they need its help.
     const isNeeded = relief === "strained" && this.#illness === "starved";
     const wellMs = this.#isRelapse && !isNeeded ? WELL_MS.again : WELL_MS.first;
-    // If all other hosts lack the store, return even while starved: a starved host is better than one without a store.
+    // If all other hosts lack the store, take keys again even with a blocked event loop: a slow host is better than one
+    // without a store.
     if (relief === "cut off") return worksSince + wellMs;
     if (!isCalm) return Infinity;
     return Math.max(worksSince, this.#starvedAt) + wellMs;

@@ -5,14 +5,20 @@
  */
 import type { ActorServices } from "../../kernel/index.js";
 
-/** The key of the tag that a node gossips while it is unproven: its readiness checks have never passed. */
+/**
+ * The key of the tag that a node gossips while it is unproven: its readiness checks have never passed. The members then
+ * prefer other nodes for their work.
+ */
 export const UNPROVEN_KEY = "$probation";
-/** A node advertises this key from the beginning of its shutdown. Pools then treat the node as leaving. */
+/**
+ * The key of the tag with which a node announces its shutdown, so that pools and moves prefer other nodes. A node whose
+ * readiness checks have never passed sets it too, for the pools of older releases.
+ */
 export const DRAINING_KEY = "$draining";
 
 /**
- * Whether the shutdown of a member has begun. An unproven node does not count, although it advertises `DRAINING_KEY`
- * too, for the pools of older releases.
+ * Whether a member has announced its shutdown, and so is no good next owner. A node whose readiness checks have never
+ * passed does not count: it always advertises `DRAINING_KEY`, for the pools of older releases.
  */
 export function willLeave(services: ActorServices, nodeId: string): boolean {
   return services.advertised(DRAINING_KEY).has(nodeId) && !services.advertised(UNPROVEN_KEY).has(nodeId);
@@ -31,8 +37,9 @@ export function restingHosts(services: ActorServices, hostsKey: string): Map<str
 }
 
 /**
- * Ids of the hosts of a type whose readiness checks have passed: the ready and the resting hosts. An unreachable host
- * counts, because no node could take its shards before it is down.
+ * Ids of the hosts of a type whose readiness checks have passed, including those that rest for a while. A node whose
+ * checks have never passed leaves the type to them. An unreachable host counts, because no node could take its shards
+ * before it is down.
  */
 export function provenHosts(services: ActorServices, hostsKey: string): string[] {
   const unproven = services.advertised(UNPROVEN_KEY);

@@ -17,7 +17,10 @@ export interface HostOptions {
   readonly offer: (onOffered: () => void) => () => void;
   /** Whether the type could run on one of these hosts. Default: on any host. */
   readonly accepts?: (nodeIds: readonly string[]) => boolean;
-  /** Whether the type can move back to this node without interrupting another node. Default: true. */
+  /**
+   * Whether this node may take the type back after it could not use its store or its event loop was blocked. False
+   * while that would interrupt work on another node. Default: true.
+   */
   readonly mayReturn?: (() => boolean) | undefined;
 }
 

@@ -17,25 +17,28 @@ declare module "../../kernel/index.js" {
 }
 
 /**
- * Tells the hosted types of a node whether the readiness checks of the program have passed once. Until then the node is
- * *unproven*, and gets keys only if no better host exists.
+ * Keeps keys away from a new node until the readiness checks of the program have passed once: it collects their results
+ * for the hosted types. Until then the node is *unproven*, and gets keys only if no better host exists.
  */
 export class ReadinessGate {
   /** Whether this node has caught up with the tags of the members, and so can tell which other hosts exist. */
   knowsHosts = false;
   readonly #services: ActorServices;
-  /** The sets of readiness checks that have never passed, each with the names of its checks that failed last. */
+  /**
+   * The sets of readiness checks that have never passed, each with the names of its checks that failed last. While
+   * there is any, the node leaves keys to better hosts.
+   */
   readonly #open = new Map<ReadinessChecks, readonly string[]>();
   /**
-   * The sets of readiness checks that have passed once and fail now, each with the names of its failed checks.
-   * `explain()` reports them, but they do not make the node unproven again.
+   * The sets of readiness checks that have passed once and fail now, each with the names of its failed checks. They are
+   * kept only for `explain()`: the node does not lose its keys for them.
    */
   readonly #relapsed = new Map<ReadinessChecks, readonly string[]>();
   readonly #listeners = new Set<() => void>();
   #endings: readonly (() => void)[] = [];
   #isReviewDue = false;
 
-  /** Returns the readiness gate of a node. For other packages, which do not see `services.shared`. */
+  /** Returns the object to which a node's readiness checks report. For packages that do not see `services.shared`. */
   static of(services: ActorServices): ReadinessGate {
     return services.shared.readinessGate;
   }
@@ -53,14 +56,17 @@ export class ReadinessGate {
     return this.failedChecks.length > 0 ? "failed" : "pending";
   }
 
-  /** The names of the failed readiness checks that keep this node unproven. Empty until the checks have a result. */
+  /**
+   * The names of the failed readiness checks, of the sets that have never passed. `explain()` reports them as the
+   * reason why this node is not ready yet. Empty until the checks have a result.
+   */
   get failedChecks(): readonly string[] {
     return [...new Set([...this.#open.values()].flat())];
   }
 
   /**
-   * Registers a set of readiness checks, and returns the handle for their results. The node is unproven until they
-   * pass.
+   * Registers a set of readiness checks, and returns the handle for their results. Until they pass, the node gets keys
+   * only if no better host exists.
    */
   begin(): ReadinessChecks {
     const checks: ReadinessChecks = {
@@ -82,8 +88,8 @@ export class ReadinessGate {
   }
 
   /**
-   * Calls `listener` when this node has a new result of its checks. While the node is unproven, also calls it when
-   * the hosts of the type may have changed.
+   * Lets a host reconsider whether it takes keys: calls `listener` when this node's readiness checks fail, or have all
+   * passed for the first time. Until they have passed, also calls it when the hosts of the type may have changed.
    *
    * @returns a function that removes the listener
    */
@@ -101,7 +107,7 @@ export class ReadinessGate {
     const services = this.#services;
     this.#endings = [
       services.advertise(UNPROVEN_KEY, "yes"),
-      // Also advertise the key that the pools of older releases know.
+      // Also announce a shutdown. The pools of older releases know only that tag, and then avoid this node too.
       services.advertise(DRAINING_KEY, "yes"),
       services.onChange(this.#reviewSoon),
     ];

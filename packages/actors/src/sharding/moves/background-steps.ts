@@ -46,8 +46,8 @@ export class BackgroundSteps {
     while (this.#steps.length > 0) {
       const [host, act] = this.#steps.shift() as Step;
       await turns.step();
-      // Wait while the renewal of the tenure is late. Stored actors cannot finish their stops meanwhile, so the stops
-      // would pile up, and then all end in one turn.
+      // Wait while the renewal of this node's lease with the store (its tenure) is late. Stored actors cannot finish
+      // their stops meanwhile, so the stops would pile up, and then block the event loop by ending all at once.
       while (host.storage?.isTenureLate) {
         waitsUntil ??= clock.now() + Math.min(LATE.mostMs, LATE.share * (handover.deadline - clock.now()));
         if (clock.now() >= waitsUntil) break;

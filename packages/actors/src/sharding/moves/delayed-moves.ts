@@ -37,7 +37,7 @@ interface MovingGroup<Shard> {
 export class DelayedMoves<Shard extends DelayedShard> {
   readonly #group: MovingGroup<Shard>;
   readonly #preVote: PreVote;
-  /** The shards that run here, and should run on another node. */
+  /** The shards that run here and should run on another node: those whose moves may have to be delayed. */
   readonly #outgoing = new Set<Shard>();
   readonly #timer: DeadlineTimer;
   #givesUpAt = Infinity;
@@ -65,8 +65,8 @@ export class DelayedMoves<Shard extends DelayedShard> {
   }
 
   /**
-   * The result of the pre-vote, which says whether next owners would get their grants. Undefined if moves may not be
-   * delayed. Read it once for many shards, because it looks at all members.
+   * Whether the next owners could start the shards now, according to a trial claim (`PreVote`). Undefined if moves may
+   * not be delayed. Read it once for many shards, because it looks at all members.
    */
   get state(): PreVoteState | undefined {
     return this.mayDelay ? this.#preVote.state : undefined;
@@ -84,8 +84,8 @@ export class DelayedMoves<Shard extends DelayedShard> {
     }
     this.#outgoing.add(shard);
     this.#checkLater();
-    // Wait for a pre-vote only if the shard would stop without a claim. A shard of entities runs until its next owner
-    // claims it, so the timer starts a pre-vote only if that claim takes long.
+    // Wait for the result of a trial claim (pre-vote) only if the shard would stop before a next owner asks for it. A
+    // shard of entities runs until its next owner claims it, so the timer starts a trial only if that takes long.
     const stopsUnclaimed = type.single !== undefined || chosen === undefined;
     const isDelayed = !move.isPending && (state === "blocked" || (state === "unknown" && stopsUnclaimed));
     if (isDelayed) this.#preVote.ask();
@@ -96,7 +96,10 @@ export class DelayedMoves<Shard extends DelayedShard> {
     if (this.#outgoing.has(original)) this.#outgoing.add(copy);
   }
 
-  /** Delays or releases the moves of the outgoing shards, according to the present result of the pre-vote. */
+  /**
+   * Delays or releases the moves of the shards that should leave this node, according to whether their next owners
+   * could start them now.
+   */
   review(): void {
     if (this.#outgoing.size === 0) return;
     const { state } = this;

@@ -5,12 +5,16 @@ import type { ClaimMessage } from "../grants/claim.js";
 import type { Grantors } from "../grants/grantors.js";
 import { guardOf } from "../grants/guard.js";
 
-/** The name of the type that a pre-vote claims, to test whether the members would grant. No program can host it. */
+/**
+ * The name of a made-up type that a node claims as a trial, to test whether the members would let a real shard start on
+ * its next owner. No program can host it.
+ */
 export const TRIAL_TYPE = "(trial)";
 
 /**
- * How long a successful pre-vote counts as recent: `factor` times as long as it took, and at most `mostMs`
- * milliseconds. The time grows with the duration, so that shards also move beside a slow member.
+ * How long a successful trial claim counts as recent, so that `DelayedMoves` skips its periodic trial: `factor` times
+ * as long as it took, and at most `mostMs` milliseconds. The time grows with the duration, so that shards also move
+ * beside a slow member.
  */
 const RECENT = { factor: 4, mostMs: 10_000 };
 
@@ -75,14 +79,14 @@ export class PreVote {
     return this.#context.node.clock.now() < this.#recentUntil && this.#trial?.view === this.#context.grantors().view;
   }
 
-  /** The members that have not granted the trial claim in time. */
+  /** The members that have not granted the trial claim in time. A leaving node offers its states to others first. */
   get blockers(): ReadonlySet<string> {
     return (this.#isOverdue && this.#trial?.awaited) || new Set();
   }
 
   /**
-   * Begins a pre-vote, unless one is in progress: sends a trial claim, and repeats it until all members have granted
-   * it.
+   * Begins to test whether shards could start on their next owners, unless a test is in progress: sends a trial claim,
+   * and repeats it until all members have granted it.
    */
   ask(): void {
     if (this.#isAsking || this.state === "clear") return;
@@ -98,7 +102,10 @@ export class PreVote {
     if (trial?.number === claim && trial.awaited.delete(from) && trial.awaited.size === 0) this.review();
   }
 
-  /** Reports `clear` if all present members have granted the trial claim, and the guard allows takeovers. */
+  /**
+   * Reports `clear` (shards can move) if all present members have granted the trial claim, and no member that is down
+   * may still run actors.
+   */
   review(): void {
     const { grantors, node, onChange } = this.#context;
     const now = node.clock.now();

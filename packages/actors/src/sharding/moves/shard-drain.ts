@@ -22,10 +22,14 @@ export class ShardDrain {
   /** The time at which the node stops waiting, and stops its shards although they cannot move. */
   givesUpAt = Infinity;
   /**
-   * What the leave waits for: one function for singletons and one for entities, true if they have no reason to stay.
+   * What the node waits for before it begins to leave: one function for singletons and one for entities. Each returns
+   * true if its shards can move now, or waiting would not help.
    */
   readonly conditions = new Set<() => boolean>();
-  /** The waits for the `conditions`. Call `waits.check()` whenever a condition may have become true. */
+  /**
+   * Lets {@link ready} wait for the `conditions` before the leave begins. It polls them anyway, so `waits.check()` only
+   * ends the wait sooner when a condition may have become true.
+   */
   readonly waits: Waits;
   readonly #node: ActorServices["node"];
 

@@ -1,4 +1,7 @@
-/** How many shards of one type a node takes from their owners at once. With more, each shard would pause for longer. */
+/**
+ * How many shards of one type a node takes from their owners at once, unless calls wait for them. With more, each shard
+ * would pause for longer.
+ */
 const AT_ONCE = 6;
 /**
  * How many shards of all types together a node takes from their owners at once. Each type may still take at least one.
@@ -19,7 +22,7 @@ declare module "../../kernel/index.js" {
   }
 }
 
-/** Limits how many shards a node takes from their owners at the same time. Both of its lists are mostly empty. */
+/** Limits how many shards of a type this node takes from their owners at once, so that each pauses only briefly. */
 export class Takeovers<Shard extends { readonly machine: { readonly phase: string } }> {
   /**
    * The shards that this node is taking over, oldest first, each with the time until which it counts against the limit.
@@ -49,7 +52,7 @@ export class Takeovers<Shard extends { readonly machine: { readonly phase: strin
   /**
    * Whether this node may ask the owner of a shard to stop it now. If not, the shard is queued for {@link admit}.
    *
-   * @param isUrgent whether calls wait for the shard. The limit does not apply then
+   * @param isUrgent whether calls wait for the shard, or its workers may have stopped. The limit does not apply then
    */
   mayBegin(shard: Shard, isUrgent: boolean, now: number): boolean {
     if (this.#counted.has(shard)) return true;

@@ -6,7 +6,7 @@ import type { EntityFailure } from "./entity-operations.js";
 
 /** Bounds the memory for failures: the last error is kept for this many actors, and so is each kind of trouble. */
 const REMEMBERED = 1_000;
-/** How many actors `explain()` names for each kind of trouble. */
+/** How many actors `explain()` names for each kind of trouble, such as failed starts or overload. */
 const NAMED = 4;
 
 /** An entity that has had trouble lately, as `explain()` reports it. */

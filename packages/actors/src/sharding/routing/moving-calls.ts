@@ -53,7 +53,7 @@ interface MovingCall extends MadeCall {
   readonly until: number;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
-  /** Ends the time limit and frees the memory of a call that waits for an instance. */
+  /** Cancels the timeout of a waiting call, and stops counting its bytes against the limit for waiting calls. */
   release: (() => void) | undefined;
   /** The caller's AsyncLocalStorage context, set when the call has to wait. */
   context: CallerContext | undefined;
@@ -68,13 +68,18 @@ export interface MovingPlace {
   current(): object | undefined;
   /** Returns the target that delivers calls to the named actor, at a place that `current` has returned. */
   targetAt(place: object, name: string): Target;
-  /** Called when an actor at this place has refused a call. Later calls wait until `current` returns another object. */
+  /**
+   * Called when the node that `place` stands for has refused a call, for example because the actor has moved. Later
+   * calls wait until `current` returns another object.
+   */
   readonly onRefused?: (place: object) => void;
-  /** Called before the first call is sent to a new place. No call to an earlier place is in flight then. */
+  /**
+   * Called before the first call is sent to a new location of the actors. No call to an earlier one is in flight then.
+   */
   readonly onEntered?: (place: object) => void;
   /** Names an actor for an error message, such as `the singleton billing`. */
   readonly describe: (name: string) => string;
-  /** Returns the id that a reference shows while its actor has no place. */
+  /** Returns the id that a reference shows while it is unknown on which node its actor runs. */
   readonly idWithout: (name: string) => ActorId;
   /** Says why no instance takes calls, as part of a sentence in the error of a call that has timed out. */
   readonly whyNone: () => string;
@@ -97,15 +102,21 @@ export class MovingCalls {
   #waiting: MovingCall[] = [];
   readonly #memory = { heldBytes: 0 };
   #lastNumber = 0;
-  /** The place (location of the actors) that received the last call. */
+  /**
+   * The place (location of the actors) that received the last call. Calls go to another place only when no call to this
+   * one is in flight, which keeps their order.
+   */
   #current: object | undefined;
   /** Number of calls that were sent to `#current`, and have no outcome yet. */
   #inFlight = 0;
-  /** Whether `#current` has refused a call. Further calls then wait for the next place. */
+  /**
+   * Whether the node that got the last call has refused a call. Further calls then wait for the actors' next location,
+   * so that they cannot overtake the refused call.
+   */
   #hasRefused = false;
   /**
-   * Number of calls that were in flight when the first call had to wait. It raises the limit of waiting calls, to leave
-   * room for these calls or for the next calls of their callers.
+   * Number of calls that were in flight when the first call had to wait. The limit of waiting calls is raised by this
+   * number, so that a move does not fail these calls if they are refused, or the next calls of their callers.
    */
   #underWay = 0;
   #stopped = false;
