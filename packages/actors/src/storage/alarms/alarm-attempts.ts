@@ -8,7 +8,10 @@ export type NamedAlarm = readonly [name: string, alarm: SetAlarm];
 
 type Count = Pick<SetAlarm, "failures" | "interruptions" | "nextAt">;
 
-/** The most actors of one type for which the node remembers attempts to take back. See `UntriedAttempt`. */
+/**
+ * The most actors of one type for which the node remembers attempts of alarms that must not count as crashes. See
+ * `UntriedAttempt`.
+ */
 const REMEMBERED = 100_000;
 
 const taskOf = (alarm: string) => `alarm ${alarm}`;
@@ -34,7 +37,10 @@ export interface AttemptRules {
   readonly lone: IsolatedAttempt;
   /** @internal Knows which alarms have blocked calls for too long, and how long they have to pause. */
   readonly hungTasks: HungTasks;
-  /** The attempts that the next instance of an actor has to take back, by the name of the actor. */
+  /**
+   * The attempts that the store may have counted although they were no crashes. The next instance of the actor takes
+   * them back. By the name of the actor.
+   */
   readonly untried?: Map<string, UntriedAttempt>;
   /** Reports that the previous attempt of an alarm has begun and never ended. */
   interrupted(actor: string, alarm: NamedAlarm): void;
@@ -53,8 +59,8 @@ export class AlarmAttempts {
   /** The alarm whose attempt has been counted, but whose handler has not been called yet. */
   begun: NamedAlarm | undefined;
   /**
-   * Whether the actor's next alarm is due, but has to wait until its last attempt can run alone on this node. See
-   * `IsolatedAttempt`.
+   * Whether the actor's next alarm is due, but has to wait until its last attempt can run alone on this node, so that
+   * another handler's crash does not use it up. See `IsolatedAttempt`.
    */
   isWaiting = false;
   /**
@@ -226,7 +232,7 @@ export class AlarmAttempts {
     this.#rules.gaveUp(this.#actor, tried);
   }
 
-  /** Writes the alarm outside the scope of the call, because the writes of a call are undone if it throws. */
+  /** Stores the alarm apart from the writes of the running call, because those are undone if it throws. */
   #store(name: string, alarm: SetAlarm | undefined): void {
     this.#gate.draft?.storeAlarm(name, alarm);
   }

@@ -3,11 +3,14 @@ import type { DueAlarm } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
 
 const PAGE = 1_000;
-/** How long a listing waits before it checks again, while too many listed alarms wait in memory. In milliseconds. */
+/**
+ * How long the reading of due alarms from the store pauses before it checks again, while too many of them wait in
+ * memory. In milliseconds.
+ */
 const FULL_MS = 100;
 /**
- * How long listings keep asking the store after a commit with an unknown outcome, in milliseconds. Such a commit may
- * still add an alarm, and as a rule arrives within this time.
+ * How long the node keeps asking the store for due alarms after a commit with an unknown outcome, in milliseconds. Such
+ * a commit may still add an alarm, and as a rule arrives within this time.
  */
 const LATE_COMMIT_MS = 10_000;
 
@@ -35,8 +38,8 @@ export interface AlarmListingContext {
 export class AlarmListing {
   readonly #context: AlarmListingContext;
   /**
-   * The earliest time of any stored alarm in this node's shards, as far as the node knows. In milliseconds since 1970.
-   * -Infinity if the store has to be asked.
+   * The earliest time of any stored alarm in this node's shards, as far as the node knows. The store need not be asked
+   * until that time is near. In milliseconds since 1970. -Infinity if the store has to be asked.
    */
   #firstAt = -Infinity;
   #askedAt = -Infinity;
@@ -52,12 +55,18 @@ export class AlarmListing {
     this.#firstAt = Math.min(this.#firstAt, at);
   }
 
-  /** Makes each listing ask the store for a while, because a commit that is still in flight may add an alarm. */
+  /**
+   * Makes each look for due alarms ask the store for a while, because a commit that is still in flight may add an
+   * alarm.
+   */
   expectLateCommit(): void {
     this.#lateCommitUntil = this.#context.clock.now() + LATE_COMMIT_MS;
   }
 
-  /** Reports the alarms up to `until` to `found`, if a listing is due. Rejects if a request fails. */
+  /**
+   * Reports the stored alarms up to `until` to `found`. Makes no request if none is expected, and no poll is due.
+   * Rejects if a request fails.
+   */
   async list(until: number): Promise<void> {
     const { clock, isPollDue, shards } = this.#context;
     const isDue = this.#firstAt <= until || this.#askedAt < this.#lateCommitUntil || isPollDue(this.#askedAt);

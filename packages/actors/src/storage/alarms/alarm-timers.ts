@@ -8,13 +8,16 @@ export const HORIZON_MS = 10_000;
 const OVERDUE_MS = 5_000;
 /** The most actors of one type that alarms start at once while the node is short of memory for stored states. */
 const CROWDED_AT_ONCE = 64;
-/** How often the starting actors are counted again while due alarms wait, in milliseconds. */
+/**
+ * While due alarms wait, how often the node checks whether enough actors have finished loading to wake more. In
+ * milliseconds.
+ */
 const COUNT_EVERY_MS = 1_000;
 /** The first backoff after an actor could not be started for its alarm, or has not got to run it. In milliseconds. */
 const WAKE_AGAIN_MS = 250;
 /**
- * The most timers that a type keeps for alarms that have failed. Further failed alarms get no timer, and a later
- * listing finds them in the store again.
+ * The most timers that a type keeps for alarms that have failed. Further failed alarms get no timer, which bounds the
+ * memory. A later look at the store's due alarms finds them again.
  */
 const MAX_REPEATED = 20_000;
 
@@ -34,7 +37,10 @@ export type Woken = { readonly next: Waking | undefined } | { readonly retryWith
 
 export interface AlarmTimersContext {
   readonly clock: Clock;
-  /** How long alarms still have to wait after the process has stood still. See `NodeStorage.quietMs`. */
+  /**
+   * How long alarms still have to wait after the process has stood still, because the cluster may have removed this
+   * node meanwhile. See `NodeStorage.quietMs`.
+   */
   readonly quietMs: () => number;
   /** Whether the node is short of memory for stored states, so that loads have had to wait lately. */
   readonly isCrowded: () => boolean;
@@ -42,7 +48,10 @@ export interface AlarmTimersContext {
   readonly runs: (name: string) => boolean;
   /** Runs a task when the node's limit on background work (`maxBackgroundTasks`) has room. See `WorkLimit.run`. */
   readonly limit: (kind: string, task: Task) => void;
-  /** Called when a failed alarm gets no timer because there are too many. A listing has to find that alarm again. */
+  /**
+   * Called when a failed alarm gets no timer because there are too many. The store then has to be asked for due alarms
+   * again, to find that alarm.
+   */
   readonly dropped?: () => void;
   /** Fires the next alarm of an actor, and starts the actor if needed. Calls `done` once, with the outcome. */
   readonly wake: (name: string, done: (woken: Woken) => void) => void;
@@ -64,7 +73,10 @@ interface Entry {
  * limited number of actors at once.
  */
 export class AlarmTimers {
-  /** How many alarms that listings have found still wait to be tried. A listing pauses while there are too many. */
+  /**
+   * How many of the alarms that were found by asking the store (a listing) still wait to be tried. A listing pauses
+   * while there are too many, which bounds the memory.
+   */
   listed = 0;
   readonly #context: AlarmTimersContext;
   readonly #entries = new Map<string, Entry>();
@@ -85,13 +97,16 @@ export class AlarmTimers {
   readonly #asking = new Set<Queue<Entry>>();
   #repeated = 0;
   /**
-   * The time of the latest failed alarm that was dropped, which means that it got no timer. All dropped alarms share
-   * one backoff, in which listings skip the alarms up to this time.
+   * The time of the latest failed alarm that got no timer, because there were too many. All such dropped alarms share
+   * one backoff, in which the alarms that the store lists up to this time are skipped.
    */
   #droppedUpTo = -Infinity;
-  /** When the shared backoff of the dropped alarms ends. Undefined if there is no such backoff. */
+  /** When the shared backoff of the failed alarms that got no timer ends. Undefined if there is no such backoff. */
   #droppedUntil: number | undefined;
-  /** The present listing ignores the alarms up to this time, because failed alarms without a timer are backing off. */
+  /**
+   * The stored alarms up to this time get no timer when the store lists them now, because failed alarms without a timer
+   * are backing off.
+   */
   #skipsUpTo = -Infinity;
   #pause: Timer | undefined;
   #isStopped = false;
@@ -110,7 +125,8 @@ export class AlarmTimers {
   }
 
   /**
-   * Decides whether the listing that begins now skips the failed alarms that have no timer, and still back off.
+   * Called before the store is asked for due alarms (a listing). Decides whether that listing skips the failed alarms
+   * that have no timer, and still back off.
    *
    * @param mayFindOld whether the listing may find overdue alarms that this node has never tried. It then skips nothing
    */
@@ -121,8 +137,8 @@ export class AlarmTimers {
   }
 
   /**
-   * Sets a timer for an alarm that a listing has found. Does nothing if the actor has a timer or is due already,
-   * because a listing may be out of date.
+   * Sets a timer for an alarm that the store has listed as due soon. Does nothing if the actor has a timer or is due
+   * already, because the store's list may be out of date.
    */
   list(name: string, at: number): void {
     if (at > this.#skipsUpTo && !this.#entries.has(name)) this.#add(name, { at, nextAt: at }, 0, true);

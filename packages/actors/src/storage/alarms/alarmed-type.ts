@@ -18,8 +18,8 @@ export interface ShardStorage extends StorageOptions {
   /** @internal Returns this node's state as a host of the type, to which the storage reports its health. */
   readonly host?: () => StorageHost;
   /**
-   * Called with true when this node is cordoned: it has dropped its instances, and leaves the keys to other hosts.
-   * Called with false when the node takes a share of the keys again.
+   * Called with true when this node cannot use its store (it is cordoned): it has dropped its instances, and leaves the
+   * keys to other hosts. Called with false when the node takes a share of the keys again.
    */
   readonly standAside?: (isAside: boolean) => void;
 }
@@ -50,7 +50,10 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly alarms: InstanceAlarms;
   readonly attempts: AlarmAttempts;
   readonly nextAlarm: Waking | undefined;
-  /** @internal Does the background work of lists, receipts and sends if their alarm is due. Returns whether it was. */
+  /**
+   * @internal Does the background work of lists, sends and idempotency keys if their alarm is due. Returns whether it
+   * was.
+   */
   wakeSectionTasks(): boolean;
   /** @internal The actor's cell, which has its mailbox and knows whether the actor is stopping. */
   readonly cell: {

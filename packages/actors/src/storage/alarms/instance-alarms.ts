@@ -132,8 +132,8 @@ export class InstanceAlarms {
     runTask?: (begun: NamedAlarm) => void,
   ): Promise<string | undefined> {
     const { contents } = this.#gate;
-    // Seal the draft with an empty write. Another call of a reentrant actor may have changed alarms, and all changes
-    // that a call can see have to be sealed.
+    // Make an empty write, which makes the uncommitted writes of any other running call final. Another call of a
+    // reentrant actor may have changed alarms, and this call must not act on a change that can still be undone.
     this.#gate.write(() => {});
     attempts?.begin();
     const begun = attempts?.begun;
@@ -146,8 +146,8 @@ export class InstanceAlarms {
     }
     attempts.confirmed();
     const call = this.#gate.draft?.call();
-    // Clear any failure that `Clears` has given this call during the wait. No code of the program has run in this call
-    // yet, so a write that was ignored meanwhile cannot be its own.
+    // A task's write that is ignored after `storage.clear()` fails the calls in progress, in case it was theirs (see
+    // `Clears`). Take that failure back, because no code of the program has run in this call yet.
     if (call !== undefined) call.failure &&= undefined;
     if (!attempts.isCurrent(begun)) return undefined;
     const [name, alarm] = begun;

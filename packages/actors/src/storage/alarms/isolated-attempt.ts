@@ -1,8 +1,9 @@
 import type { Clock } from "@rollcall/core";
 
 /**
- * How long one actor may keep the node's turn for an isolated attempt, in milliseconds. It limits how long a handler
- * that hangs delays the last attempts of other actors.
+ * The last attempts of alarms that were interrupted by crashes run one at a time on a node. This is how long one actor
+ * may keep that turn, in milliseconds. It limits how long a handler that hangs delays the last attempts of other
+ * actors.
  */
 const TURN_MS = 60_000;
 
@@ -20,7 +21,11 @@ export class IsolatedAttempt {
     this.#clock = clock;
   }
 
-  /** Takes the node's turn for an isolated attempt. @returns false if another actor has the turn */
+  /**
+   * Asks to be the only actor of this node that makes the last attempt of an interrupted alarm now.
+   *
+   * @returns false if another actor has the turn
+   */
   take(actor: string): boolean {
     if (this.#actor !== actor && this.#clock.now() < this.#until) return false;
     this.#actor = actor;
@@ -29,7 +34,8 @@ export class IsolatedAttempt {
   }
 
   /**
-   * Ends an actor's turn, so that another actor can make its last attempt. Called when the attempt's end is durable.
+   * Ends an actor's turn, so that another actor can make its last attempt. Called when the delivery of the alarm has
+   * ended, with or without success.
    */
   release(actor: string): void {
     if (this.#actor === actor) this.#until = -Infinity;

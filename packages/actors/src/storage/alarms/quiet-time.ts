@@ -3,7 +3,10 @@ import { PauseDetector } from "@rollcall/core/internal";
 
 /** How often the node checks whether its process has stood still, in milliseconds. */
 const TICK_MS = 1_000;
-/** How long the process has to stand still before that counts as a pause, in milliseconds. */
+/**
+ * How long the process has to stand still before that counts as a pause, after which alarms wait briefly. In
+ * milliseconds.
+ */
 const PAUSE_MS = 2_000;
 /**
  * How long alarms wait after the process has stood still, in milliseconds. In this time, the node learns whether the

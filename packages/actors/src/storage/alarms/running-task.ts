@@ -128,8 +128,9 @@ export class RunningTask implements TaskInProgress {
       onFailure(thrown.error);
       instance.attempts.fail(this.#begun);
     } else if (instance.draft.touched !== undefined && instance.attempts.isCurrent(this.#begun)) {
-      // This task or other work has read the draft of a running method, and the task may have ended because of what it
-      // has read there. So the deletion of the task joins that draft, and is undone with it.
+      // This task or other work has read an uncommitted write of a running method, and the task may have ended because
+      // of what it has read. So the deletion of the task joins that method's writes, and is undone if the method
+      // throws.
       this.#store(Object.assign(alarm, takenBack));
       instance.contents.putAlarm(name, undefined);
     } else this.#store(undefined);

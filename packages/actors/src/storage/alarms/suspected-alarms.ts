@@ -1,7 +1,10 @@
 import type { ActorServices } from "../../kernel/index.js";
 
 const TOPIC = "$suspected-alarms";
-/** The most keys with suspected alarms that a node remembers. The oldest is forgotten first. */
+/**
+ * The most keys whose alarms may be crashing their process that a node remembers for `rollcall explain`. The oldest is
+ * forgotten first.
+ */
 const REMEMBERED = 100;
 
 /**
@@ -16,9 +19,9 @@ interface Suspicion {
 }
 
 /**
- * Tracks the alarms whose handlers may be crashing their process, so that `rollcall explain` can name their keys. The
- * owner tells all members before each attempt, because it may not survive to report the alarm, and the next owner loads
- * the alarm only for the next attempt.
+ * Tracks the alarms whose handlers may be crashing their process, so that `rollcall explain` can name their keys. From
+ * the second interruption on, the owner tells all members before each attempt, because it may not survive to report the
+ * alarm, and the next owner loads the alarm only for the next attempt.
  */
 export class SuspectedAlarms {
   readonly #services: ActorServices;

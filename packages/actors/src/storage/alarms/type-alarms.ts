@@ -24,13 +24,19 @@ import type { AlarmedInstance, AlarmedNode, AlarmedShard, AlarmedType, StrayAlar
 import type { AlarmHook } from "./instance-alarms.js";
 import { OpenShards } from "./open-shards.js";
 
-/** The usual pause between two listings of the alarms that are due soon, in milliseconds. */
+/** The usual pause between two looks for the stored alarms that are due soon (listings), in milliseconds. */
 const LIST_EVERY_MS = HORIZON_MS / 2;
-/** The pause before a listing after this node has got shards, and before a quick retry of a wake. In milliseconds. */
+/**
+ * The pause before this node looks for the due alarms of shards that it has just got, and before it tries again to
+ * deliver an alarm that had to wait. In milliseconds.
+ */
 const LIST_SOON_MS = 100;
-/** The pause before the next listing after a listing has failed, in milliseconds. */
+/** The pause before the store is asked for due alarms again after that request has failed, in milliseconds. */
 const LIST_AGAIN_MS = 1_000;
-/** The most alarms from listings that may wait in memory. At this limit, a listing pauses before its next page. */
+/**
+ * The most alarms that were read from the store and may wait in memory to fire. At this limit, the reading pauses
+ * before its next page.
+ */
 const MAX_LISTED = 20_000;
 /** The codes of errors that usually pass soon. An alarm that fails with one of them gets only a short backoff. */
 const TRANSIENT_CODES = new Set(["STORE_UNAVAILABLE", "NOT_CONFIRMED", "ACTOR_STOPPED", "MAILBOX_FULL", "SHUT_DOWN"]);
@@ -179,7 +185,9 @@ export class TypeAlarms {
     for (const shard of new Set(context.slots)) this.settled(shard);
   }
 
-  /** Notes whether this node now serves a shard. If the shard has just opened, this schedules a listing of alarms. */
+  /**
+   * Notes whether this node now serves a shard. If the shard has just opened, this schedules a look for its due alarms.
+   */
   settled(shard: AlarmedShard): void {
     const { isOpen, numbers } = shard;
     const before = this.#open.size;
@@ -202,7 +210,10 @@ export class TypeAlarms {
     this.changed(instance);
   }
 
-  /** Updates the timer and the listing after an instance has changed its alarms. */
+  /**
+   * Updates the actor's timer, and the time at which the store is next asked for due alarms, after an instance has
+   * changed its alarms.
+   */
   changed(instance: AlarmedInstance): void {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
     // Keep the timer if the actor is starting during a backoff. An instance whose start fails has loaded its alarms,
@@ -235,7 +246,10 @@ export class TypeAlarms {
     return this.#timers.isDue(name);
   }
 
-  /** Makes the next listings ask the store in any case, because a commit that is still in flight may store an alarm. */
+  /**
+   * Makes the node ask the store for due alarms for a while even if it expects none, because a commit that is still in
+   * flight may store an alarm.
+   */
   doubt(): void {
     this.#stored?.expectLateCommit();
   }
@@ -275,7 +289,8 @@ export class TypeAlarms {
     const key = this.#keyOf(name);
     if (interruptions < 2 || key === undefined) return;
     this.#isUsed = true;
-    // Let the members remember the suspicion until well after the latest time at which the next attempt can begin.
+    // Let the members remember that this alarm may crash its process, for `rollcall explain`, until well after the
+    // latest time at which the next attempt can begin.
     const forMs = afterInterruption(interruptions, () => 1) + LAST_RETRY_MS;
     this.#context.node.suspected.tell({ type: this.#context.type.name, key, interruptions, forMs });
   }
@@ -293,8 +308,8 @@ export class TypeAlarms {
   }
 
   /**
-   * Schedules a listing after a short pause, because a node gets its shards a few at a time. The pause grows with the
-   * number of types that use the store.
+   * Schedules a look for due alarms after a short pause, because a node gets its shards a few at a time. The pause
+   * grows with the number of types that use the store.
    */
   #listSoon(): void {
     const { services, session } = this.#context;
@@ -358,15 +373,16 @@ export class TypeAlarms {
     const { services, slots: shards, type } = this.#context;
     const shard = shards[type.slotOf(name)] as AlarmedShard;
     this.#isUsed = true;
-    // Drop the timer if the shard is closed on this node, or the singleton does not run. No alarm is lost: the shard is
-    // listed again when it opens, and a singleton starts by itself and then loads its alarms.
+    // Drop the timer if the shard is closed on this node, or the singleton does not run. No alarm is lost: the shard's
+    // alarms are looked up again when it opens, and a singleton starts by itself and then loads its alarms.
     const isHere = shard.isOpen && (type.single === undefined || shard.residents.has(name));
     if (!shard.isOpen) this.#failing.delete(name);
     if (!isHere) {
       done({ next: undefined });
       return;
     }
-    // Wake the background tasks of a running instance directly: they need no turn in the mailbox.
+    // If Rollcall's own alarm for lists and sends is due in a running instance, handle it directly: it needs no turn in
+    // the mailbox.
     const running = shard.residents.get(name)?.stored;
     if (running?.wakeSectionTasks()) {
       done({ next: running.nextAlarm });
@@ -459,7 +475,7 @@ export class TypeAlarms {
         if (!hasThrown && code === undefined)
           services.node.logger.error({ ...type.about(name), err: error }, "cannot start an actor");
         // Another cluster holds the lock of the shard, so leave the alarm to that cluster. If it does not fire the
-        // alarm, a later listing finds the alarm again.
+        // alarm, this node finds the alarm in the store again later.
         if (startFailure(error)?.cause instanceof ForeignLockError) {
           this.#stored?.expect();
           return done({ next: undefined });

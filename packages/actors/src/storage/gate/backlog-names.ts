@@ -4,8 +4,8 @@
  */
 
 /**
- * The prefix that marks a list as a backlog of sends. The address follows in quotes, so that `rollcall store rename` of
- * an older release notices that it would miss a receiver.
+ * The prefix that marks a list as an overflow list of sends (a backlog). The receiver's name follows in quotes, so that
+ * `rollcall store rename` of an older release notices that it would miss a receiver.
  */
 const PREFIX = '\uffffsends "';
 
@@ -14,8 +14,9 @@ export const isBacklog = (list: string): boolean => list.startsWith(PREFIX);
 export const addressOf = (backlog: string): string => backlog.slice(PREFIX.length, -1);
 
 /**
- * Returns the address of the backlog that all entities of the receiver's type share, such as `$entity.cart.*`. No key
- * can produce such a name. Undefined if the receiver is a singleton.
+ * Returns the name that stands for all entities of the receiver's type, such as `$entity.cart.*`. It identifies the
+ * overflow list (backlog) that the sends to these entities share. No key can produce such a name. Undefined if the
+ * receiver is a singleton.
  */
 export function typeAddressOf(receiver: string): string | undefined {
   const kind = "$entity.";

@@ -40,14 +40,14 @@ export function storedValue(name: string, stored: Stored): StoredValue {
 }
 
 /**
- * The in-memory copy of one actor's record: its values, alarms, lists, receipts and sends.
+ * The in-memory copy of one actor's record: its values, alarms, lists, sends, and receipts of idempotency keys.
  *
  * A change is first part of the *draft*, which can be undone if the method throws. *Sealing* the draft makes its
  * changes final in memory, and part of the next write to the store. Sealed changes are not durable until the store has
  * confirmed that write.
  */
 export class Contents {
-  /** The size of all values with their names, including the changes of the draft. `maxStorageBytes` limits it. */
+  /** The size of all values with their names, including uncommitted changes. `maxStorageBytes` limits it. */
   bytes = 0;
   /** Number of migrations that the values have been through. */
   migrations: number;
@@ -56,11 +56,11 @@ export class Contents {
    * actor itself writes, so that a release that has only read can be rolled back.
    */
   isDeferred = false;
-  /** The lists, receipts and sends of the actor. Undefined until the actor uses any of them. */
+  /** The actor's lists, sends, and receipts of idempotency keys. Undefined until the actor uses any of them. */
   sections: Sections | undefined;
   /**
    * For a worker: the attempts to run it since a crash, stored so that its backoff survives the next crash. Removed
-   * when a run ends or has lasted long enough. This field changes outside the draft.
+   * when a run ends or has lasted long enough. A method that throws does not undo a change of this field.
    */
   run: Attempts | undefined;
   /**
@@ -70,7 +70,10 @@ export class Contents {
   declare runningTasks: Map<string, TaskInProgress> | undefined;
   /** @internal Set while no further task of the actor may begin, because its shard is about to move. */
   declare holdsTasks: boolean | undefined;
-  /** @internal Caches the copy of the sealed contents that queries read. Reset when the sealed contents change. */
+  /**
+   * @internal Caches the snapshot that queries read, which lacks the writes of the running method. Reset when further
+   * changes become final.
+   */
   declare private view: ContentsView | undefined;
   readonly #ownMigrations: number;
   readonly #values = new DraftMap<StoredValue>();
@@ -79,8 +82,9 @@ export class Contents {
   #areValuesChanged = false;
   #changedAlarms: Set<string> | undefined;
   /**
-   * The JSON of the attempts as the last write has stored it, to tell whether the next write has to replace the state.
-   * Undefined while the record has no state, and "unknown" after loading a state with attempts or tasks.
+   * The JSON of the retry counts of alarms and of the worker, as the last write has stored it, to tell whether the next
+   * write has to replace the state. Undefined while the record has no state, and "unknown" after loading a state with
+   * attempts or tasks.
    */
   #storedAttempts: string | undefined;
 
@@ -133,7 +137,10 @@ export class Contents {
     return Array.from(this.#alarms.sealed, ([name, { at }]) => ({ name, at }));
   }
 
-  /** The sealed alarm that fires first. Leaves out the alarms of tasks that are running, or that wait for a move. */
+  /**
+   * The alarm that fires first. Leaves out changes that can still be undone, and the alarms of tasks that are running,
+   * or that wait for their shard to move.
+   */
   get nextAlarm(): readonly [name: string, alarm: SetAlarm] | undefined {
     let next: [string, SetAlarm] | undefined;
     for (const entry of this.#alarms.sealed) {
@@ -167,7 +174,8 @@ export class Contents {
   }
 
   /**
-   * Notes that the lists, receipts or sends have changed outside the draft, so that the next write includes the state.
+   * Notes that the lists, receipts or sends were changed by Rollcall itself, and not by the program, so that the next
+   * write includes the state.
    *
    * @param isDue false if the change needs no commit of its own, and can wait for another write
    */
@@ -181,7 +189,10 @@ export class Contents {
     return this.#values.before !== undefined || this.#alarms.before !== undefined;
   }
 
-  /** @internal Whether the uncommitted draft has changed this value, alarm, list or other part of the storage. */
+  /**
+   * @internal Whether the running method has an uncommitted change to this value, alarm, list or other part of the
+   * storage. Other code that uses the item then conflicts with that method.
+   */
   isDrafted([part, name]: Item): boolean {
     if (part === "storage") return this.hasDraft();
     if (part === "sends") return this.sections?.hasDraftedSend(name) === true;
@@ -198,7 +209,10 @@ export class Contents {
     this.#alarms.put(name, alarm);
   }
 
-  /** Begins a draft that changes nothing, to force a write. That write only checks the version of the record. */
+  /**
+   * Marks the contents as changed without changing anything, to force a commit. If nothing else changes, that commit
+   * only checks the version of the record.
+   */
   touch(): void {
     this.#alarms.touch();
   }
@@ -210,16 +224,19 @@ export class Contents {
   }
 
   /**
-   * Undoes the changes of the migrations in the draft, after a migration has thrown.
+   * Undoes the changes of all migrations of this start, after a migration has thrown.
    *
-   * @param done the number of migrations that the values had been through before the draft
+   * @param done the number of migrations that the values had been through when they were loaded
    */
   undoMigrations(done: number): void {
     this.undo();
     this.migrations = done;
   }
 
-  /** Keeps the sealed results of migrations out of the store until the next draft is sealed. */
+  /**
+   * Keeps the results of migrations out of the store until the actor's next write, so that a release that has only read
+   * can be rolled back.
+   */
   defer(): void {
     this.isDeferred = true;
   }
@@ -241,8 +258,8 @@ export class Contents {
   }
 
   /**
-   * @internal Applies a change and seals it for the next write, while the draft of the running method stays open and
-   * can still be undone. The change must not touch any item that the draft has changed.
+   * @internal Applies a change and makes it final for the next write, while the running method's own changes can still
+   * be undone. The change must not affect any item that this method has changed.
    */
   sealBeside(change: () => void): void {
     const { bytes } = this;
@@ -269,7 +286,10 @@ export class Contents {
     this.#alarms.seal();
   }
 
-  /** An estimate of the database's work for the next write, including the draft. See `costOf` for the unit. */
+  /**
+   * An estimate of the database's work for the next write, including uncommitted changes, so that a large write can go
+   * into a queue of its own. See `costOf` for the unit.
+   */
   get nextCost(): number {
     const alarms = (this.#changedAlarms?.size ?? 0) + (this.#alarms.before?.size ?? 0);
     const hasState = this.#areValuesChanged || this.#values.before !== undefined || this.sections?.hasDraft;
@@ -277,8 +297,8 @@ export class Contents {
   }
 
   /**
-   * @internal Returns a snapshot of the contents without the draft, for queries to read. Copying the maps is enough,
-   * because their entries are replaced and never changed.
+   * @internal Returns a snapshot of the contents without the running method's writes, for queries to read. Copying the
+   * maps is enough, because their entries are replaced and never changed.
    */
   sealedView(): ContentsView {
     this.view ??= {
@@ -289,15 +309,18 @@ export class Contents {
     return this.view;
   }
 
-  /** Returns the sealed contents as the state and alarms of a record, as a load from the store would return them. */
+  /**
+   * Returns the contents without the running method's writes, as a load from the store would return them. The next
+   * instance can start from this copy during an outage.
+   */
   toRecord(): Omit<StoredRecord, "version"> {
     const alarms = Array.from(this.#alarms.sealed, ([name, { nextAt }]) => ({ name, at: nextAt }));
     return { state: this.#state(this.#attempts()), alarms: [...alarms, ...(this.sections?.storedAlarms ?? [])] };
   }
 
   /**
-   * Returns a function that tells whether a stored state has exactly the values that are sealed now. It helps to find
-   * out whether a write with an unknown outcome was applied.
+   * Returns a function that tells whether a stored state has exactly the present values, without the running method's
+   * writes. It helps to find out whether a write with an unknown outcome was applied.
    */
   rememberValues(): (state: string | null) => boolean {
     const known = [...this.#values.sealed];
@@ -310,8 +333,8 @@ export class Contents {
   }
 
   /**
-   * Returns the state and the alarms that the next write has to store: all that was sealed since the previous call of
-   * this method. `state` is undefined if the state is unchanged.
+   * Returns the state and the alarms that the next write has to store: all changes that have become final since the
+   * previous call of this method. `state` is undefined if the state is unchanged.
    */
   takeChanges(): Pick<RecordWrite, "alarms" | "state"> {
     if (this.isDeferred || !(this.#areValuesChanged || this.#changedAlarms)) return { state: undefined, alarms: [] };

@@ -7,15 +7,18 @@ const NONE: ReadonlyMap<string, never> = new Map<string, never>();
  */
 export class DraftMap<Value> {
   #now: Map<string, Value> | undefined;
-  /** The undo log: the previous value of each name that the draft has changed. Undefined without a draft. */
+  /**
+   * The undo log: the previous value of each name that was changed since the last `seal`. Undefined if there is nothing
+   * to undo or to commit.
+   */
   before: Map<string, Value | undefined> | undefined;
 
-  /** The present entries of the map, including the changes of the draft. */
+  /** The present entries of the map, including the changes that can still be undone. */
   get now(): ReadonlyMap<string, Value> {
     return this.#now ?? NONE;
   }
 
-  /** Sets or deletes an entry without noting it in the draft, so `undo` does not take this change back. */
+  /** Sets or deletes an entry without noting it in the undo log, so `undo` does not take this change back. */
   load(name: string, value: Value | undefined): void {
     this.#now ??= new Map();
     putInto(this.#now, name, value);
@@ -27,7 +30,7 @@ export class DraftMap<Value> {
     this.load(name, value);
   }
 
-  /** Begins a draft that has no changes yet. */
+  /** Marks the map as changed without changing an entry, so that it counts as written all the same. */
   touch(): void {
     this.before ??= new Map();
   }
@@ -37,8 +40,8 @@ export class DraftMap<Value> {
   }
 
   /**
-   * @internal Whether the draft has changed the entry with this name. Without a name: whether the draft has added or
-   * deleted any entry, and so has changed the set of names.
+   * @internal Whether a change that can still be undone affects the entry with this name, to detect conflicts. Without
+   * a name: whether such a change has added or deleted any entry.
    */
   isDrafted(name: string | undefined): boolean {
     if (name !== undefined) return this.before?.has(name) === true;
@@ -46,9 +49,10 @@ export class DraftMap<Value> {
   }
 
   /**
-   * Hides the draft for a moment, so that other changes can be sealed without sealing the draft.
+   * Hides the undo log for a moment, so that other changes can be made final while the running method's changes can
+   * still be undone.
    *
-   * @returns a function that brings the draft back
+   * @returns a function that brings the undo log back
    */
   setAside(): () => void {
     const { before } = this;
@@ -58,7 +62,7 @@ export class DraftMap<Value> {
     };
   }
 
-  /** The entries of the map as they would be if the draft were undone. */
+  /** The entries of the map without the changes that can still be undone. A commit stores these entries. */
   get sealed(): ReadonlyMap<string, Value> {
     if (this.before === undefined) return this.now;
     const sealed = new Map(this.now);
@@ -71,8 +75,8 @@ export class DraftMap<Value> {
   }
 
   /**
-   * Applies a change both to the sealed value of an entry and to its value in the draft. So the change stays, whether
-   * the draft is sealed or undone.
+   * Applies a change both to the present value of an entry and to its value in the undo log. So the change stays,
+   * whether the running method returns or throws.
    */
   amend(name: string, change: (value: Value | undefined) => Value | undefined): void {
     if (this.before?.has(name)) this.before.set(name, change(this.before.get(name)));

@@ -2,8 +2,8 @@ import { taskOfAlarm } from "./stored-state.js";
 
 /**
  * Names a part of an actor's storage that code reads or writes, such as one value or one list, to detect conflicts with
- * the draft. Without a name, an item stands for the set of names of all values, alarms or lists, or for the sends to
- * all receivers. `"storage"` stands for everything.
+ * the uncommitted writes of a running method. Without a name, an item stands for the set of names of all values, alarms
+ * or lists, or for the sends to all receivers. `"storage"` stands for everything.
  */
 export type Item = readonly [part: "value" | "alarm" | "list" | "sends" | "storage", name?: string | undefined];
 

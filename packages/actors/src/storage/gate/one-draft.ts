@@ -1,7 +1,8 @@
 /**
  * The three rules by which methods, tasks, timers, streams and queries share the storage of one instance. The *draft*
- * holds the writes of the running method, which are undone if the method throws. Other work *touches* the draft if it
- * reads or writes one of the draft's values, lists or alarms, sends to one of its receivers, or calls `clear()`.
+ * holds the writes of the running method, which are undone if the method throws. *Sealing* makes them final. Other work
+ * *touches* the draft if it reads or writes one of the draft's values, lists or alarms, sends to one of its receivers,
+ * or calls `clear()`.
  *
  * 1. A draft belongs to its method. While the draft is untouched, other writes, a task's `flush()` and the end of a
  *    task commit beside it. Any other `flush()`, a call and a publish commit the draft early. Once the draft is
@@ -31,7 +32,7 @@ const WARNINGS = {
     "a timer or listener of a stopped actor still calls or publishes, which is refused. End it in onStop, or begin a shared timer outside actors",
 };
 
-/** What `OneDraft` needs of the `OutputGate` that owns it. The members are described there. */
+/** What `OneDraft` needs of the `OutputGate`, which commits the instance's writes. The members are described there. */
 interface DraftGate {
   readonly name: string;
   readonly contents: Contents;
@@ -52,23 +53,33 @@ interface DraftGate {
   restart(): void;
 }
 
-/** Decides which writes of one instance join the draft, and when the draft is sealed or undone. */
+/**
+ * Decides which writes of one instance belong to the running method and can still be undone (the draft), and when they
+ * become final or are undone.
+ */
 export class OneDraft {
-  /** The call or hook whose writes are in the current draft. */
+  /** The call or hook that has made the present uncommitted writes. They are undone if it throws. */
   author: Turn | undefined;
-  /** Counts the writes of the instance, so that the gate can tell whether a hook has written anything. */
+  /** Counts the writes of the instance, so that a stop can tell whether the last hook has written anything. */
   changes = 0;
   /**
-   * The first item of the draft that other work, such as a task or a timer, has read or written. While this is set,
-   * undoing the draft restarts the instance. This field and the next ones are only declared, so that most actors do not
-   * pay memory for them.
+   * The first value, list or other item that the running method has changed, and that other work, such as a task or a
+   * timer, has then read or written. If the method throws now, an instance with a store restarts, because the undone
+   * value may live on in its fields. This field and the next ones are only declared, so that most actors do not pay
+   * memory for them.
    */
   declare touched: Item | undefined;
-  /** Set once the instance is tainted, and has to restart: see rule 2 at the top of this file. */
+  /**
+   * Set once the instance has to restart, because its fields may hold values that are never stored. See rule 2 at the
+   * top of this file.
+   */
   declare taint: Taint | undefined;
   /** Keeps tasks from writing after `storage.clear()` has stopped them. Undefined until the first task begins. */
   declare clears: Clears | undefined;
-  /** Lets streams wait for the draft: resolves when it is sealed, and rejects if it is lost. Created on demand. */
+  /**
+   * Lets streams wait for the running method's writes: resolves when they are final, and rejects if they are undone or
+   * lost. Created on demand.
+   */
   declare private end: PromiseWithResolvers<void> | undefined;
   /**
    * Whether a warning has been logged that code of this instance still reads or writes after the instance has stopped.
@@ -97,8 +108,9 @@ export class OneDraft {
   }
 
   /**
-   * Notes that the running code reads an item, or is about to write it. If the draft of another running call has
-   * changed that item, a call seals the draft, and other work marks the draft as touched.
+   * Detects conflicts with the uncommitted writes (the draft) of another running call. Called when the running code
+   * reads an item, or is about to write it. If that call has changed the item, a second call commits the draft early.
+   * Other work sets `touched` instead, so that the instance restarts if the draft is undone.
    */
   touch(item: Item): void {
     const gate = this.#gate;
@@ -111,8 +123,9 @@ export class OneDraft {
   }
 
   /**
-   * Applies a write of the program. A write of a call or hook joins the draft. A write of other work is sealed at once,
-   * beside the draft if that is untouched. See `OutputGate.write`.
+   * Applies a write of the program. A write of a call or hook can still be undone. A write of other work, such as a
+   * timer, is final at once. It also commits the running method's writes early if other work has used any of them. See
+   * `OutputGate.write`.
    */
   write(change: () => void): void {
     const [gate, work] = [this.#gate, this.work()];
@@ -120,8 +133,8 @@ export class OneDraft {
     if (work !== undefined) work.usedPeriod = gate.period;
     if (work?.access !== undefined && !this.#admits(work, work.access)) return;
     if (this.taint !== undefined) {
-      // A tainted instance accepts the write into a draft that is never sealed. Throwing would end the process if a
-      // timer writes, and ignoring the write would hang a loop that waits to see its own write.
+      // An instance that has to restart applies the write in memory, but never commits it. Throwing would end the
+      // process if a timer writes, and ignoring the write would hang a loop that waits to see its own write.
       if (gate.hasEnded) {
         this.isLateCodeLogged = true;
         gate.warn(WARNINGS.restarted);
@@ -129,9 +142,9 @@ export class OneDraft {
       change();
       return;
     }
-    // Ignore a write outside a call once the instance is dropped. Throwing in a timer would end the process before
-    // `onStop` can cancel the timer. Ignoring is safe, because a dropped instance sends nothing that could tell of the
-    // write.
+    // Ignore a write outside a call once the instance has failed, and was told to stop. Throwing in a timer would end
+    // the process before `onStop` can cancel the timer. Ignoring is safe, because such an instance sends nothing that
+    // could tell of the write.
     if (gate.isDropped && call === undefined) return;
     if (gate.failure !== undefined) throw gate.failure;
     this.changes++;
@@ -148,7 +161,7 @@ export class OneDraft {
 
   /**
    * Stores Rollcall's own change to an alarm: its attempts, or its deletion if `alarm` is undefined. The change is
-   * sealed beside the draft, whatever code is running, so it stays even if the running method throws.
+   * final at once, whatever code is running, so it stays even if the running method throws.
    */
   storeAlarm(name: string, alarm: SetAlarm | undefined): void {
     const gate = this.#gate;
@@ -164,8 +177,8 @@ export class OneDraft {
   }
 
   /**
-   * Opens an empty draft for a call that must take effect only once. The call's next output then causes a commit, which
-   * stores that the call has begun, although the call has written nothing.
+   * Makes an empty write for a call that must take effect only once. The call's next message or flush then causes a
+   * commit, which stores that the call has begun, although the call has written nothing.
    */
   mark(call: Turn): void {
     if (this.#gate.failure !== undefined) return;
@@ -175,7 +188,8 @@ export class OneDraft {
 
   /**
    * Implements `storage.flush()`: resolves when the writes so far are durable. Even without writes, the store has to
-   * confirm the version of the record. A task's flush leaves the untouched draft of a running method open.
+   * confirm the version of the record. A task's flush does not commit the writes of a running method, unless other work
+   * has used them.
    */
   confirm(): Promise<void> {
     const [gate, work] = [this.#gate, this.work()];
@@ -189,8 +203,8 @@ export class OneDraft {
 
   /**
    * Waits until the writes so far are durable, for a value of a stream. Unlike `OutputGate.flush`, it does not commit
-   * the draft of a running call early, but waits for that draft. Rejects if the call throws, because the value may tell
-   * of the writes that are undone.
+   * the writes of a running call early, but waits until they are final. Rejects if the call throws, because the value
+   * may tell of the writes that are undone.
    */
   flushAfterCall(): Promise<void> {
     if (this.#gate.failure !== undefined || !this.#isRunning()) return this.#gate.flush();
@@ -216,9 +230,9 @@ export class OneDraft {
   }
 
   /**
-   * Notes that the current draft has ended, and wakes the streams that wait for it.
+   * Notes that the running method's writes have become final or are lost, and wakes the streams that wait for them.
    *
-   * @param failure undefined if the draft was sealed. Otherwise the draft is lost, and the streams get this error
+   * @param failure undefined if the writes are final. Otherwise they are lost, and the streams get this error
    */
   ended(failure?: Refusal): void {
     this.touched &&= undefined;
@@ -261,7 +275,7 @@ export class OneDraft {
     // Restart the instance if an ignored write from a timer or a listener of the task has made a call fail. Such a
     // callback would otherwise go on failing calls for ever.
     if (work.running !== "task" && this.clears.hasFailedCall) {
-      // Taint the instance before undoing the draft, so that the call that has written the draft fails too.
+      // Order the restart before undoing the running call's writes, so that this call fails too.
       this.#taint(work, "a timer or listener of a task writes after the storage was cleared");
       this.undo(this.author);
     }

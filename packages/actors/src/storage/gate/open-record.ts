@@ -16,8 +16,8 @@ export interface Commits {
 }
 
 /**
- * An actor's record after a fencing load, with what its only writer needs: the permit to act on the record, and the
- * queue for its commits.
+ * An actor's record, loaded so that earlier owners can no longer write it, with what its only writer needs: the
+ * `permit`, which says whether this node may still act on the record, and the queue for its commits.
  */
 export interface OpenRecord extends StoredRecord {
   readonly id: RecordId;

@@ -30,7 +30,8 @@ interface WriteInFlight {
 }
 
 /**
- * Where an instance is in its life. Only a `running` instance accepts writes and outputs.
+ * Where an instance is in its life. Only a `running` instance accepts writes, and lets new responses and messages pass
+ * its gate.
  *
  * - `closing`: the last hook has run, and its writes are being committed.
  * - `dropped`: the instance may differ from its record, and has been told to stop.
@@ -54,24 +55,24 @@ type Phase = "running" | "closing" | "dropped" | "ended";
  *
  * What has to stay true:
  *
- * 1. An output leaves only when all writes before it are durable, and while the permit is valid, so that no other node
- *    can have loaded the record (see `session/one-writer.ts`).
+ * 1. An output leaves only when all writes before it are durable, and while the node's *permit* is valid, which says
+ *    that no other node can have loaded the record (see `session/one-writer.ts`).
  * 2. At most one write of the instance is in flight, and outputs leave in order. Only an output that does not depend on
  *    the draft, such as the response of a query, can pass the outputs that wait for the draft.
  * 3. If a write fails or the permit is lost, all waiting outputs fail, and the instance is *dropped*: it is told to
  *    stop, because its memory may differ from the record.
  *
  * {@link OneDraft} decides which writes are ready for a commit. `Contents` keeps the values and alarms, and `Sections`
- * the lists, receipts and sends. Background work *amends* the sections: it changes them beside the draft. A `Turn`
- * stands for one call, and brings its outputs to the gate.
+ * the lists, the receipts of idempotency keys, and the sends. Background work *amends* the sections: its changes are
+ * final at once, and leave the draft open. A `Turn` stands for one call, and brings its outputs to the gate.
  */
 export abstract class OutputGate implements PermitWaiter, Writer {
   abstract readonly name: string;
   /** The queue of requests to the actor's store. Undefined if the actor's type has no store. */
   readonly queue: StoreQueue | undefined;
   /**
-   * Caches that no write is unconfirmed and no output waits. Calls that only read can then pass `isOpen` without
-   * looking at the contents, which are rarely in the processor's cache.
+   * Caches that no write is unconfirmed, and no response or message is held back. Calls that only read can then pass
+   * `isOpen` without looking at the contents, which are rarely in the processor's cache.
    */
   #isKnownOpen = false;
   protected readonly permit: Permit;
@@ -80,8 +81,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly contents: Contents;
   readonly draft: OneDraft = new OneDraft(this);
   /**
-   * Counts the moments at which all writes of the instance were confirmed. If the instance loses writes, they are all
-   * from its last period, so only code that has used the storage in that period can know of them.
+   * Counts the moments at which all writes of the instance were confirmed, to tell which code may know of a lost write.
+   * Lost writes are all from the last period, so only code that has used the storage in that period has to be kept from
+   * sending.
    */
   period = 0;
   /**
@@ -89,7 +91,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
    * field is only declared, so that most actors do not pay memory for it.
    */
   declare protected isRefused: boolean | undefined;
-  /** @internal Whether the instance has ended with a write that was not confirmed. */
+  /**
+   * @internal Whether the instance has stopped or failed with a write that was not confirmed. Its timers and tasks may
+   * know of that write, and so must send nothing more.
+   */
   declare hasLostWrite: boolean | undefined;
   /**
    * @internal Lets the writes of tasks wait longer for an unavailable store than those of calls. Set from the start of
@@ -100,31 +105,37 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   #phase: Phase = "running";
   #version: number;
   /**
-   * Fences the creation of the record: the store creates it only while this other record, the lock of the shard, has
-   * the given version. Set while the record is missing, and no write that creates it has been taken.
+   * Keeps a former owner from creating the record late: the store creates it only while this other record, the lock of
+   * the shard, has the given version. Set while the record is missing, and no write that creates it has been taken.
    */
   #guard: RecordGuard | undefined;
   /** Whether the record in the store has neither a state nor alarms. */
   #isStoredEmpty: boolean;
-  /** The error that writes and outputs get after the instance was dropped. Undefined unless it was dropped. */
+  /**
+   * The error for further writes, responses and messages once the instance was dropped: told to stop, because its
+   * memory may differ from its record. Undefined until then.
+   */
   #dropped: Refusal | undefined;
-  /** The error that writes and outputs get after the instance has stopped in good order. Created on demand. */
+  /** The error for further writes and messages after the instance has stopped in good order. Created on demand. */
   #stopped: Refusal | undefined;
   /** What the next commit has to do, after any write in flight: nothing, write the record, or remove it. */
   #due: "nothing" | "write" | "removal" = "nothing";
   /**
-   * The outputs that wait for the next write to be confirmed. The last `#drafted` of them follow writes of the draft,
-   * and fail if the draft is undone.
+   * The responses and messages that wait for the next write to be confirmed. The last `#drafted` of them follow
+   * uncommitted writes of the running method, and fail if that method throws.
    */
   readonly #next: Output[] = [];
   #drafted = 0;
   #inFlight: WriteInFlight | undefined;
   /**
-   * A copy of the record as the store has it, from which the next instance can start without the store if this one is
-   * dropped. Kept from the first write during an outage until a write is sent.
+   * A copy of the record as the store has it, from which the next instance can start without the store if a write of
+   * this instance fails. Kept from the first write during an outage until a write is sent.
    */
   #confirmed: OpenRecord | undefined;
-  /** The outputs whose writes are durable, and that wait only for the permit to be valid. */
+  /**
+   * The responses and messages whose writes are durable. They wait only until it is certain that no other node has
+   * loaded the record (the permit is valid).
+   */
   #durable: Output[] | undefined;
 
   constructor(record: OpenRecord, contents: Contents, queue: StoreQueue | undefined) {
@@ -143,9 +154,15 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   protected abstract alarmsChanged(): void;
   /** Stops the instance, because it may differ from its record. */
   protected abstract drop(): void;
-  /** Called after sealing a draft that has changed lists or sends, so that their background work can start. */
+  /**
+   * Called when the program's changes to lists or sends have become final in memory, so that their background work can
+   * start.
+   */
   protected abstract sectionsChanged(): void;
-  /** Stops a tainted instance in good order, so that the next instance loads the record. See `one-draft.ts`. */
+  /**
+   * Stops the instance in good order, so that the next instance loads the record. Needed if its fields may hold values
+   * that were never stored, as after other code has read an undone write. See rule 2 in `one-draft.ts`.
+   */
   abstract restart(): void;
   abstract warn(message: string, item?: string): void;
   /**
@@ -182,8 +199,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * The record from which the next instance can start without a fencing load, after this instance was dropped. Set only
-   * if the failed writes were refused or never sent, so that the record in the store is certainly unchanged.
+   * The last confirmed record of an instance that has failed. The next instance can start from it without the usual
+   * load, which writes to the store, so reads keep working in an outage. Set only if the failed writes were refused or
+   * never sent, so that the record in the store is certainly unchanged.
    */
   get confirmed(): OpenRecord | undefined {
     return this.#dropped && this.#confirmed;
@@ -212,8 +230,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Whether an output may leave at once: all that the actor has written is durable, no earlier output waits, and the
-   * permit is valid.
+   * Whether a response or message may leave at once: all that the actor has written is durable, no earlier one waits,
+   * and no other node can have loaded the record.
    */
   isOpen(): boolean {
     if (!this.#isKnownOpen) {
@@ -224,8 +242,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Changes the contents. A change outside a call or a hook is sealed at once, because nothing would seal it later.
-   * The caller has to {@link OneDraft.touch} what it changes first.
+   * Changes the actor's values, alarms, lists or sends. A change outside a call or a hook is final at once, because no
+   * end of a method would commit it later. The caller first has to pass what it changes to {@link OneDraft.touch},
+   * which detects conflicts with the running method.
    *
    * @throws the {@link failure}
    */
@@ -233,15 +252,17 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.draft.write(change);
   }
 
-  /** Called before a change to the draft. From now on, outputs have to check for unconfirmed writes again. */
+  /**
+   * Called before the program writes. From now on, responses and messages have to check for unconfirmed writes again.
+   */
   openDraft(isOfCall: boolean): void {
     if (this.#commits.problem !== undefined && isOfCall) this.#rememberRecord();
     this.#isKnownOpen = false;
   }
 
   /**
-   * Seals the draft, so that it can no longer be undone, and schedules its commit. A tainted instance (see
-   * `one-draft.ts`) discards the draft instead.
+   * Makes the uncommitted writes of a method (the draft) final, so that they can no longer be undone, and schedules
+   * their commit. An instance that has to restart (rule 2 in `one-draft.ts`) discards them instead.
    */
   sealDraft(): void {
     if (this.draft.taint !== undefined) this.contents.undo();
@@ -252,7 +273,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#commitSoon("write");
   }
 
-  /** Applies a change and schedules its commit, while the draft of the running method stays open. */
+  /**
+   * Applies a change and schedules its commit, without committing the running method's own writes, which can still be
+   * undone.
+   */
   sealBeside(change: () => void): void {
     this.contents.sealBeside(change);
     if (this.contents.sections !== undefined) this.sectionsChanged();
@@ -260,8 +284,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Applies an *amendment*: a change that Rollcall itself makes to the lists, receipts or sends. The change is sealed
-   * at once, and the draft stays open, so a background task never commits half of a call.
+   * Applies a change that Rollcall itself makes to the record, such as to its lists or sends. The change is final at
+   * once, and leaves the running method's writes uncommitted, so background work never commits half of a call.
    *
    * @param isDue false if the change can wait for another write, or for the end of the instance
    * @throws the {@link failure}
@@ -275,21 +299,24 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Resolves when the writes that are sealed now are durable, and the permit is valid. Unlike {@link flush}, it does
-   * not commit the draft of a running method.
+   * Resolves when the writes that can no longer be undone are durable, and no other node can have loaded the record.
+   * Unlike {@link flush}, it does not commit the writes of a running method early.
    */
   durable(): Promise<void> {
     return this.#waitAsOutput((output) => this.#placeAfterSealed(output));
   }
 
-  /** @internal Whether a sealed write is not confirmed yet, or outputs of a confirmed write wait for the permit. */
+  /**
+   * @internal Whether a commit is due or in flight, or responses of a confirmed commit still wait for the certainty
+   * that no other node has loaded the record.
+   */
   get isCommitting(): boolean {
     return this.#due !== "nothing" || this.#inFlight !== undefined || this.#durable !== undefined;
   }
 
   /**
-   * @internal Holds an output until what is sealed now is durable and the permit is valid, like {@link durable} but
-   * without a promise. For use while {@link isCommitting} is true.
+   * @internal Holds a response until the commits that are due or in flight are durable. Waits like {@link durable}, but
+   * saves the promise. For use while {@link isCommitting} is true.
    */
   afterCommit(output: Output): void {
     this.#commits.countWaiting(1);
@@ -297,8 +324,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Resolves at a moment at which the permit is valid, so that no later instance can have loaded the record. Does not
-   * wait for any commit.
+   * Checks that this instance still owns the actor: resolves at a moment at which no later instance can have loaded the
+   * record. Does not wait for any commit.
    */
   owned(): Promise<void> {
     return this.#waitAsOutput((output) => this.#release([output]));
@@ -309,7 +336,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.draft.undo(turn);
   }
 
-  /** Fails the waiting outputs that a call has made after writing to its draft, when that draft is undone. */
+  /**
+   * Fails the held messages that a call has made after its writes, when those writes are undone. The messages could
+   * tell of the writes.
+   */
   refuseDrafted(failure: () => Refusal): void {
     const undone = this.#next.splice(this.#next.length - this.#drafted);
     this.#drafted = 0;
@@ -317,10 +347,11 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Holds an output until the writes before it are durable and the permit is valid.
+   * Holds a response or message (an output) until the writes before it are durable, and no other node can have loaded
+   * the record.
    *
-   * @param turn the call that makes the output, if that call is still running. Its draft is sealed only when the commit
-   *   begins, so that its writes up to the next `await` commit together
+   * @param turn the call that makes the output, if that call is still running. Its writes become final only when the
+   *   commit begins, so that its writes up to the next `await` commit together
    */
   hold(output: Output, turn?: Turn): void {
     const isDrafted = turn?.isOver === false && turn === this.draft.author && this.contents.hasDraft();
@@ -354,7 +385,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /**
    * Runs code of the actor that belongs to no call: a task, a worker or the callback of a timer. What the code sends
-   * waits at this gate like the outputs of a call.
+   * waits for the commit of earlier writes, like the messages of a call.
    *
    * @param setBy the work that has set the timer
    * @param access the right to write of the task that runs, or of the task that has set the timer
@@ -368,8 +399,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     };
     if (result instanceof Promise) result.then(ended, ended);
     else ended();
-    // Swallow the gate's own failure if it has been logged already, so that it does not end the process. Throw all
-    // other errors, including the error of a write after an ordinary stop, which has not been logged.
+    // Swallow the error that says that this instance has failed if it has been logged already, so that it does not end
+    // the process. Throw all other errors, including the error of a write after an ordinary stop, which has not been
+    // logged.
     disown(result, (error) => {
       if (error !== this.failure || (this.#dropped === undefined && !turn.isStale)) throw error;
     });
@@ -377,7 +409,7 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /**
    * Notes that the running code has read the storage after the actor stopped. What it has read may be out of date, so
-   * its turn is marked as stale, and sends nothing more.
+   * that code's further calls and messages are refused.
    */
   readAfterEnd(): void {
     this.draft.work()?.readAfterEnd();
@@ -394,7 +426,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     });
   }
 
-  /** Makes the next output wait until the store has confirmed that no other instance has loaded the record. */
+  /**
+   * Makes the next response or message wait until the store has confirmed that no other instance has loaded the record.
+   */
   verify(): void {
     this.#commitSoon("write");
   }
@@ -422,7 +456,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     await flushed.catch(unlessTold);
   }
 
-  /** Closes the gate for good when the instance has stopped: all waiting outputs fail, and nothing more is written. */
+  /**
+   * Called when the instance has stopped: all responses and messages that are still held back fail, and nothing more is
+   * written.
+   */
   end(): void {
     this.#close("ended");
   }
@@ -443,8 +480,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#inFlight = { outputs, hasAlarms: alarms.length > 0, guard: this.#guard, state, knowsState };
     this.#confirmed = undefined;
     const guard = this.#guard;
-    // Forget the guard once a write creates the record. Checking the state is enough, because a record with alarms
-    // always has a state.
+    // Once a write creates the record, later writes need no check of the shard's lock (`#guard`). Checking the state is
+    // enough, because a record with alarms always has a state.
     if (typeof state === "string") this.#guard = undefined;
     return {
       collection: id.collection,
@@ -475,8 +512,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     const { permit } = this;
     const outputs = this.#durable;
     if (outputs === undefined) return;
-    // Releasing an output can create another output at once, such as a listener's message. The new output joins the end
-    // of this list, so the order is kept.
+    // Releasing a response or message can create another one at once, such as a listener's message. The new one joins
+    // the end of this list, so the order is kept.
     while (outputs.length > 0 && permit.state() === "valid") {
       for (const output of outputs.splice(0)) {
         this.#commits.countWaiting(-1);
@@ -490,7 +527,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     else this.notOwned();
   }
 
-  /** Fails the waiting outputs and drops the instance, because another instance may have loaded the record. */
+  /**
+   * Fails the waiting responses and messages, and stops the instance, because another instance may have loaded the
+   * record.
+   */
   notOwned(): void {
     const why = `its node has not renewed its tenure in ${this.#commits.name}, so its state may be out of date`;
     this.#fail(`What ${titleOf(this.name)} has done was not confirmed: ${why}.`);
@@ -507,7 +547,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
 
   /**
    * @internal Called before `notWritten` if the store has certainly applied nothing since the last confirmed write.
-   * Remembers the version of the record, so that the next instance can start without a fencing load.
+   * Remembers the version of the record, so that the next instance can start without the usual load, which writes to
+   * the store and would fail too.
    */
   unchanged(): void {
     if (!this.#mayCommit()) return;
@@ -612,8 +653,11 @@ export abstract class OutputGate implements PermitWaiter, Writer {
  */
 export type Writable = Pick<OutputGate, "contents" | "failure" | "confirm" | "write"> &
   Partial<Pick<OutputGate, "flush" | "hasEnded" | "queue" | "readAfterEnd" | "undo">> & {
-    /** @internal Decides which writes join the draft. The stand-in for migrations has none. */
+    /**
+     * @internal Tracks the uncommitted writes of the running method, and decides which writes join them. The stand-in
+     * for migrations has none.
+     */
     readonly draft?: OneDraft;
-    /** @internal Whether a sealed write is not confirmed yet, or its outputs still wait. */
+    /** @internal Whether a commit is due or in flight, or its responses still wait. */
     readonly isCommitting?: boolean;
   };

@@ -25,11 +25,15 @@ export interface ListHead {
   readonly firstPage: number;
   /** The number that the next page will get when it is written. */
   readonly nextPage: number;
-  /** The position up to which the pages of trimmed entries have been found. `firstPage` begins here or later. */
+  /**
+   * The position up to which the list has been searched for pages that a trim has left unused. If `start` is beyond it,
+   * more pages may have to be deleted. `firstPage` begins here or later.
+   */
   readonly swept: number;
   /**
-   * The entries that wait in the record to be written as pages, one element for each page. The boundaries of a page are
-   * committed before the page is written, so each owner of the actor writes the same bytes.
+   * The entries that wait in the actor's record to be moved into records of their own (pages), one element for each
+   * page. The boundaries of a page are committed before the page is written, so each owner of the actor writes the same
+   * bytes.
    */
   readonly full: readonly Entries[];
   readonly tail: Entries;
@@ -63,8 +67,8 @@ export interface StoredHead extends Omit<ListHead, "full" | "replaced" | "tail" 
 export type Replacement = readonly [position: number, entry: Stored];
 
 /**
- * The replaced entries of one list head, which are the first `length` elements of `log`. Successive versions of the
- * head share the array, so that one more replacement copies nothing.
+ * The entries of a list that `replaceEntry` has changed, and whose pages still have to be rewritten: the first `length`
+ * elements of `log`. Successive versions of the list share the array, so that one more replacement copies nothing.
  */
 export interface Replacements {
   readonly log: Replacement[];
@@ -79,8 +83,9 @@ export interface PageRange {
 }
 
 /**
- * A group of receipts of idempotency keys that expire together. `since` and `lastAt` are the times of its first and
- * last receipt. `receipts` and `results` are the positions at which the group ends in the lists of those names.
+ * A group of receipts that expire together. A receipt notes that a call with an idempotency key was handled. `since`
+ * and `lastAt` are the times of its first and last receipt. `receipts` and `results` are the positions at which the
+ * group ends in the lists of those names.
  */
 export interface Period {
   readonly since: number;
@@ -102,8 +107,8 @@ export interface Send {
 }
 
 /**
- * A send that waits in a backlog for room in the record. In the backlog that all entities of a type share, `key` says
- * which entity gets the send: it is the end of the receiver's name.
+ * A send that waits in an overflow list (backlog) for room in the sender's record. In the backlog that all entities of
+ * a type share, `key` says which entity gets the send: it is the end of the receiver's name.
  */
 export interface WaitingSend extends Send {
   readonly key?: string;
@@ -136,8 +141,8 @@ export interface RejectedSend extends Send, Rejection {
 }
 
 /**
- * What a receiver stores about one sender's channel, so that it can respond to a repeated send without running it: the
- * number of the last send that it has handled, and the rejections that the sender may not have got yet.
+ * What a receiver stores about the numbered sends of one sender, so that it can respond to a repeated send without
+ * running it: the number of the last send that it has handled, and the rejections that the sender may not have got yet.
  */
 export interface Cursor {
   readonly last: number;
@@ -169,7 +174,10 @@ const replaced: Check = (value = []) => listOf(fields({ 0: whole }))(value);
 const isHead = fields({ generation: text, replaced, ...POSITIONS, full: listOf(list), tail: list, tailBytes: whole });
 const isComplete = ({ end, full, paged, tail }: StoredHead) => paged + full.flat().length + tail.length === end;
 
-/** For each section of a stored state, the check that tells a well-formed member from a damaged one. */
+/**
+ * For each field of a stored state that has lists, receipts or sends, the check that tells a well-formed entry from a
+ * damaged one when the record is loaded.
+ */
 export const FORMS = {
   lists: (value) => isHead(value) && isComplete(value as StoredHead),
   dead: fields({ generation: text, from: whole, to: whole }),

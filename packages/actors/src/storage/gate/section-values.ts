@@ -10,7 +10,10 @@ import {
   type WireContext,
 } from "../../kernel/index.js";
 
-/** The settings and services that the lists, receipts and sends of all actors of one type use. */
+/**
+ * The settings and services that the lists, the sends and the receipts of idempotency keys of all actors of one type
+ * use.
+ */
 export interface SharedRules {
   readonly clock: Clock;
   readonly wire: WireContext;

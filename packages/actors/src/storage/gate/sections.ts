@@ -16,7 +16,10 @@ import { SECTIONS_FORMAT, type StoredState } from "./stored-state.js";
 
 /** The prefix of the names of Rollcall's own lists and alarms. U+FFFF is no character, so real names lack it. */
 export const RESERVED = "\uffff";
-/** The alarm that starts an actor that has sends to deliver, pages to delete or receipts to forget. */
+/**
+ * The alarm that starts an actor that has sends to deliver, pages of lists to delete, or receipts of idempotency keys
+ * to forget.
+ */
 export const BACKGROUND_ALARM: string = `${RESERVED}upkeep`;
 export const RECEIPTS = `${RESERVED}receipts`;
 
@@ -33,8 +36,9 @@ function formatName(name: string): string {
 type UsedSection = Pick<Section<unknown>, "before" | "bytes" | "format" | "seal" | "sealed" | "setAside" | "undo">;
 
 /**
- * One section of an actor's stored state, such as `lists` or `sends`: a map with a draft, which also knows its size as
- * JSON. The size is measured with each commit, and estimated between two commits.
+ * One field of an actor's stored state, such as `lists` or `sends`: a map whose latest changes can be undone. It also
+ * knows its size as JSON, for the size limits. The size is measured with each commit, and estimated between two
+ * commits.
  */
 class Section<Value> extends DraftMap<Value> {
   readonly #name: keyof typeof FORMS;
@@ -98,7 +102,10 @@ class Section<Value> extends DraftMap<Value> {
     this.format();
   }
 
-  /** Formats the sealed members as a field of the state's JSON, after a comma. Empty if there are no members. */
+  /**
+   * Formats the entries for a commit, as a field of the state's JSON after a comma. Leaves out changes that can still
+   * be undone. Empty if there are no entries.
+   */
   format(): string {
     const { sealed } = this;
     this.#sealedBytes = 0;
@@ -120,8 +127,8 @@ class Section<Value> extends DraftMap<Value> {
 }
 
 /**
- * Caches the JSON of the list heads that have no entries in the record. The heads of the index of receipts are such
- * heads: each commit writes them, and they rarely change.
+ * Caches the JSON of the lists that have only their positions in the record, and all entries in pages. The index of
+ * idempotency keys consists of such lists: each commit writes them, and they rarely change.
  */
 const formatted = new WeakMap<ListHead, string>();
 
@@ -138,42 +145,54 @@ class ListSection extends Section<ListHead> {
   }
 }
 
-/** Whether a trim may have left pages whose entries are all trimmed. A *sweep* finds and deletes such pages. */
+/**
+ * Whether trimming a list may have left pages (records with its older entries) that it no longer needs. A background
+ * *sweep* finds and deletes such pages.
+ */
 export const needsSweep = ({ firstPage, full, nextPage, start, swept }: ListHead): boolean =>
   start > swept && firstPage < nextPage + full.length;
 
 /**
- * The lists, receipts and sends in the record of one actor, which are called its *sections*. Calls change them in the
- * draft, which can be undone. Background tasks *amend* them: their changes are sealed at once.
+ * The lists, sends and receipts of idempotency keys in the record of one actor, which are called its *sections*. The
+ * changes of a call can be undone if it throws. Background tasks *amend* the sections: their changes are final at once.
  */
 export class Sections {
   /**
-   * The sections that this actor has used. Sealing, undoing and formatting loop over these only, because each call does
-   * that several times, and most actors use only one or two sections.
+   * Those of the maps below that this actor has used. Committing, undoing and formatting loop over these only, because
+   * each call does that several times, and most actors use only one or two sections.
    */
   readonly #used: UsedSection[] = [];
   readonly lists = new ListSection("lists", this.#used);
   /** The ranges of pages that no list needs any more, and that still have to be deleted from the store. */
   readonly dead = new Section<PageRange>("dead", this.#used);
-  /** The groups of receipts that expire together, the oldest group first. */
+  /** The groups in which the receipts of idempotency keys expire together, the oldest group first. */
   readonly periods = new Section<Period>("periods", this.#used);
-  /** The channels with the sends that have to be delivered, by the name of the receiver. */
+  /** The queues of sends (channels) that still have to be delivered, by the name of the receiver. */
   readonly sends = new Section<Channel>("sends", this.#used);
   /** The sends that their receivers have rejected, and that wait for the sender's `onSendFailed`. */
   readonly rejected = new Section<RejectedSend>("rejected", this.#used);
-  /** The receivers that still have to be told that a channel has ended, by the id of that channel. */
+  /**
+   * The receivers that have got all sends of a queue (channel), and still have to be told that they can forget it. By
+   * the id of the channel.
+   */
   readonly closing = new Section<string>("closing", this.#used);
-  /** How far this actor, as a receiver, has handled the sends of each open channel. By the id of the channel. */
+  /**
+   * How far this actor, as a receiver, has handled each sender's queue of sends (channel), so that it runs no send
+   * twice. By the id of the channel.
+   */
   readonly received = new Section<Cursor>("received", this.#used);
-  /** The bytes of memory that the index of the receipts takes. They count towards the size of the instance. */
+  /** The bytes of memory that the index of idempotency keys takes. They count towards the size of the instance. */
   indexBytes = 0;
-  /** A hook that runs just before a commit takes the sections, and can still amend them for that commit. */
+  /**
+   * A hook that runs just before the state is formatted for a commit, and can still change the lists for that commit.
+   */
   writer: { beforeWrite(): void } | undefined;
   #wakeAt: number | undefined;
   #storedAt: number | undefined;
 
   /**
-   * Reads the sections of a loaded record. Undefined if it has neither sections nor their background alarm.
+   * Reads the lists, receipts and sends of a loaded record. Undefined if the format of its state has no place for them,
+   * and it has no alarm for their background work.
    *
    * @throws Error if the sections are damaged
    */
@@ -186,7 +205,7 @@ export class Sections {
     return sections;
   }
 
-  /** Whether the actor has no lists, receipts or sends to store. The changes of the draft do not count. */
+  /** Whether the actor has no lists, receipts or sends to store. Changes that can still be undone do not count. */
   get isEmpty(): boolean {
     return this.#used.every(({ sealed }) => sealed.size === 0);
   }
@@ -213,7 +232,10 @@ export class Sections {
     return [...this.lists.now.keys()].filter((name) => !name.startsWith(RESERVED));
   }
 
-  /** The addresses (a receiver, or a type of entities) for which a sealed backlog of sends exists. */
+  /**
+   * The receivers, and the types of entities, for which an overflow list of sends (a backlog) exists and has to be
+   * worked off. Leaves out a backlog that the running method has only just begun.
+   */
   get backlogs(): string[] {
     return [...this.lists.sealed.keys()].filter(isBacklog).map(addressOf);
   }
@@ -235,7 +257,7 @@ export class Sections {
 
   /**
    * When the background alarm has to wake the actor to deliver sends, delete pages or forget receipts. In milliseconds
-   * since 1970. Undefined if the sections have no work, and the store has no such alarm.
+   * since 1970. Undefined if there is no such work, and the store has no such alarm.
    */
   get alarmAt(): number | undefined {
     return this.#hasWork() ? (this.#wakeAt ?? 0) : this.#storedAt === undefined ? undefined : this.#wakeAt;
@@ -246,8 +268,8 @@ export class Sections {
   }
 
   /**
-   * Makes the background alarm fire at `at` or earlier. Never postpones the alarm, so that most commits leave it
-   * unchanged.
+   * Makes the alarm for the background work of lists and sends fire at `at` or earlier. Never postpones the alarm, so
+   * that most commits leave it unchanged.
    */
   wakeBy(at: number): void {
     this.#wakeAt = Math.min(this.#wakeAt ?? Infinity, Math.ceil(at));
@@ -271,14 +293,17 @@ export class Sections {
   }
 
   /**
-   * @internal Hides the draft of each section, so that other changes can be sealed. Returns the functions that bring
-   * the drafts back. See `DraftMap.setAside`.
+   * @internal Hides the running method's changes from the next `seal`, so that other changes can be made final without
+   * them. Returns the functions that end this. See `DraftMap.setAside`.
    */
   setAside(): (() => void)[] {
     return this.#used.map((section) => section.setAside());
   }
 
-  /** @internal Whether the draft has a send to the receiver `to`, or to any receiver if `to` is undefined. */
+  /**
+   * @internal Whether the running method has an uncommitted send to the receiver `to`, or to any receiver if `to` is
+   * undefined. A send of other code would then conflict with it.
+   */
   hasDraftedSend(to: string | undefined): boolean {
     if (to !== undefined) return this.sends.isDrafted(to);
     return this.sends.before !== undefined || [...(this.lists.before?.keys() ?? [])].some(isBacklog);

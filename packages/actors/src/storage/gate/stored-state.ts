@@ -9,8 +9,8 @@ const FORMAT = 1;
  */
 export const SECTIONS_FORMAT = 2;
 /**
- * The format number of a state with a backlog of sends. Nodes that know only format 2 refuse it, because they would let
- * new sends overtake the backlog, and never deliver the backlog.
+ * The format number of a state with an overflow list of sends (a backlog). Nodes that know only format 2 refuse it,
+ * because they would let new sends overtake the backlog, and never deliver the backlog.
  */
 const BACKLOG_FORMAT = 3;
 /**

@@ -14,19 +14,22 @@ export interface RunAccess {
   isGivenUp?: boolean;
   /**
    * The value of `Clears.count` when the run began. If other code calls `storage.clear()` afterwards, the numbers
-   * differ, and the writes of the run are dropped.
+   * differ, and the writes of the task's run are ignored, so that it cannot bring deleted data back.
    */
   clears?: number;
   /**
-   * The error for the run's calls and flushes, set once one of its writes was dropped because of `storage.clear()`.
-   * Nothing may leave the run afterwards, even if the `clear()` is undone.
+   * The error for the calls and flushes of a task's run, set once one of its writes was ignored because of
+   * `storage.clear()`. Nothing may leave the run afterwards, even if the `clear()` is undone.
    */
   failure?: Error;
-  /** The sequence number of the `storage.clear()` that has caused the first write of the run to be dropped. */
+  /**
+   * The sequence number of the `storage.clear()` that has caused the first write of the run to be ignored. It helps to
+   * tell which calls began after that `clear()`, and have to fail too.
+   */
   failedBy?: number;
 }
 
-/** The part of a `Turn` through which `Clears` fails a call that began after `storage.clear()`. */
+/** A call that began after `storage.clear()`. `Clears` fails it if a write is ignored that may be the call's own. */
 interface LaterCall {
   failure: Error | undefined;
   onEnd: (() => void) | undefined;
@@ -40,12 +43,21 @@ interface LaterCall {
  * are in progress.
  */
 export class Clears {
-  /** The sequence number of the last `storage.clear()` that was not undone. Only runs with this number may write. */
+  /**
+   * The sequence number of the last `storage.clear()` that was not undone. Only the runs of tasks that have this number
+   * may write, so earlier runs cannot bring deleted data back.
+   */
   count = 0;
-  /** How often `storage.clear()` was called since the first task began, including the calls that were undone. */
+  /**
+   * How often `storage.clear()` was called since the first task began, including the calls that were undone. Gives each
+   * `clear()` its sequence number.
+   */
   #attempts = 0;
   #beforeDraft: number | undefined;
-  /** The calls in progress that an ignored write may have to fail, each with `count` and `#attempts` at its start. */
+  /**
+   * The calls in progress that began after a `storage.clear()`. If a task's write is ignored, it may really belong to
+   * one of them, which then has to fail. Each has `count` and `#attempts` at its start.
+   */
   readonly #calls = new Map<LaterCall, readonly [count: number, attempts: number]>();
 
   /** Whether a call in progress has to fail because a write was ignored after `storage.clear()`. */
@@ -60,7 +72,7 @@ export class Clears {
   }
 
   /**
-   * Notes a `storage.clear()`, after which the runs in progress may no longer write.
+   * Notes a `storage.clear()`, after which the tasks in progress may no longer write.
    *
    * @param by the work that clears. If it is the run of a task, that run may go on writing
    */
@@ -80,7 +92,7 @@ export class Clears {
 
   /**
    * Whether a write of a task's run may be applied. If the storage was cleared since the run began, this returns false,
-   * and fails the run's outputs and the later calls in progress.
+   * and fails what the run sends and the later calls in progress.
    */
   admits(access: RunAccess, actor: string): boolean {
     if (access.clears === this.count && access.failure === undefined) return true;
@@ -110,16 +122,22 @@ export interface TaskInProgress {
 
 /**
  * Lets an instance outlast an outage of the store while it has tasks, or unconfirmed writes of tasks. No caller waits
- * for those writes, so they can wait longer. The write of a call still fails after the usual time, and the instance is
- * then dropped together with its tasks.
+ * for those writes, so they can wait longer. The write of a call still fails after the usual time, and the instance
+ * then stops together with its tasks.
  */
 export class TaskPatience {
   /** The number of task runs that are in progress, or whose end the store has not confirmed yet. */
   runs = 0;
   readonly #clock: Clock;
-  /** When a call, and not a task, first added to the next write. Infinity if no call has a part in that write. */
+  /**
+   * When a call, and not a task, first added to the next write. From then on, only the usual timeout applies. Infinity
+   * if no call has a part in that write.
+   */
   #nextAt = Infinity;
-  /** When a call first added to the write that is in flight. Infinity if no call has a part in that write. */
+  /**
+   * When a call first added to the write that is in flight, which ends the extra wait that tasks get for the store.
+   * Infinity if no call has a part in that write.
+   */
   #inFlightAt = Infinity;
   #overdueSince: number | undefined;
 
@@ -135,7 +153,10 @@ export class TaskPatience {
     return Math.max(0, Math.min(TASK_PATIENCE_MS, this.#nextAt - since, this.#inFlightAt - since));
   }
 
-  /** Whether the outputs may go on waiting for an overdue permit, because the extra time for tasks is not used up. */
+  /**
+   * Whether held messages may go on waiting although the store is overdue to confirm that this node still owns the
+   * actor. True until the extra time for tasks is used up.
+   */
   awaitsPermit(): boolean {
     const now = this.#clock.now();
     this.#overdueSince ??= now;

@@ -6,7 +6,7 @@ import type { Contents } from "../gate/contents.js";
 
 /** The heap that Rollcall's own objects take for each stored instance, in bytes. */
 const INSTANCE_BYTES = 1_900;
-/** The further heap that an instance takes from its first list, receipt or send on, in bytes. */
+/** The further heap that an instance takes from its first list, send or idempotency key on, in bytes. */
 const SECTIONS_BYTES = 2_900;
 const ENTRY_BYTES = { value: 60, alarm: 130 };
 /**

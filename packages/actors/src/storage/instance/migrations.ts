@@ -19,7 +19,7 @@ export async function migrate(gate: OutputGate, migrations: readonly Migration[]
   const confirm = async () => {
     isFlushed = true;
   };
-  // Give the migrations a gate without a store, so that nothing of an unfinished migration can be committed.
+  // Let the migrations write to memory only, so that nothing of an unfinished migration can be committed.
   const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm };
   const alarms = new InstanceAlarms(drafting, rules.clock);
   // Let a migration replace a due alarm at once. During a start, the new time would otherwise wait in memory until the

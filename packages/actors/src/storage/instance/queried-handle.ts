@@ -5,9 +5,9 @@ import type { SectionAccess } from "../lists/list-handle.js";
 import { DurableHandle } from "./durable-handle.js";
 
 /**
- * `this.context.storage` of a class with queries. Inside a query, reads see only sealed writes, and not the draft of a
- * running method, and writes throw. Each use checks whether a query is running, because a program can keep the storage
- * or a list in a field.
+ * `this.context.storage` of a class with queries. Inside a query, reads do not see the uncommitted writes of a running
+ * method, and writes throw. Each use checks whether a query is running, because a program can keep the storage or a
+ * list in a field.
  */
 export class QueriedHandle extends DurableHandle {
   readonly #cell: { readonly name: string };
@@ -88,8 +88,9 @@ export class QueriedHandle extends DurableHandle {
   }
 
   /**
-   * Returns the snapshot of the sealed contents that the running query reads. All reads of one query see the same
-   * snapshot, unless `isLatest` asks for the present one. Undefined outside queries, and in their streams.
+   * Returns the snapshot of the storage that the running query reads, without the uncommitted writes of a running
+   * method. All reads of one query see the same snapshot, unless `isLatest` asks for the present one. Undefined outside
+   * queries, and in their streams.
    */
   #view(isLatest = false): ContentsView | undefined {
     const query = runningQuery(this.#cell);

@@ -16,7 +16,7 @@ import { SendAttempts } from "../sends/send-attempts.js";
 import { RESUME_MS, type SenderRules } from "../sends/sender.js";
 
 /**
- * The longest time between two background alarms of an actor with pending sends, in milliseconds. After a move, that
+ * The longest time between two of the alarms that wake an actor with pending sends, in milliseconds. After a move, that
  * alarm starts the actor on its new owner, which can then report the sends.
  */
 const LAST_RESUME_MS = 60_000;
@@ -31,7 +31,7 @@ export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, 
    */
   requireTasks(actor: string): void;
   /**
-   * Checks that an actor may store its first list, receipt or send, which changes the format of its record.
+   * Checks that an actor may store its first list, send or idempotency key, which changes the format of its record.
    *
    * @throws ActorError `INVALID_OPTION` if another host runs a release that could not read that format
    */
@@ -39,8 +39,9 @@ export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, 
 }
 
 /**
- * Connects the lists, receipts and sends of one instance, and starts the background work that its record asks for:
- * writing and deleting pages, delivering sends, calling `onSendFailed`, and forgetting expired receipts.
+ * Connects the lists, sends and receipts of idempotency keys of one instance, and starts the background work that its
+ * record asks for: writing and deleting pages, delivering sends, calling `onSendFailed`, and forgetting expired
+ * receipts.
  */
 export class SectionTasks {
   readonly #gate: OutputGate;
@@ -110,16 +111,20 @@ export class SectionTasks {
     this.#attempts.withdraw();
   }
 
-  /** Starts the work on pages and sends that has become due. Called after the sealed sections have changed. */
+  /**
+   * Starts the background work that has become due: writing or deleting pages of lists, and delivering sends. Called
+   * after the load, and after a change to lists or sends has become final.
+   */
   review(): void {
     this.#changed();
     this.#reviewSendsSoon();
   }
 
   /**
-   * Called just before a commit takes the sections. Turns long tails of lists into full pages, and schedules a look at
-   * pages and backlogs, because each commit may make room for a backlog. That look waits for a microtask, since
-   * background tasks may begin only after the commit has taken the sections.
+   * Called just before the state is formatted for a commit. Cuts the newest entries of lists into pages if they have
+   * grown long. Then schedules the writing of pages, and a look at the overflow lists of sends (backlogs), for which
+   * each commit may make room. Both wait for a microtask, since they may begin only after the commit has taken the
+   * state.
    */
   beforeWrite(): void {
     if (this.#pager.beforeWrite()) queueMicrotask(() => this.#reviewPages());
@@ -143,7 +148,8 @@ export class SectionTasks {
   }
 
   /**
-   * Handles the background alarm: forgets expired receipts, begins to delete unused pages, and sets the alarm again.
+   * Handles Rollcall's own alarm for background work: forgets expired idempotency keys, begins to delete unused pages
+   * of lists, and sets the alarm again.
    *
    * @returns false if the alarm is not due, and nothing was done
    */
@@ -180,8 +186,8 @@ export class SectionTasks {
 
   #useBacklogs(): Backlogs {
     this.#backlogs ??= new Backlogs(this.#gate, this.#rules, (hasGarbage) => {
-      // Delete the pages of an emptied backlog at once. A busy sender empties many backlogs, and the notes of their
-      // dead pages would fill the record.
+      // Delete the pages of an emptied overflow list of sends (backlog) at once. A busy sender empties many backlogs,
+      // and the notes of which pages to delete would fill the record.
       if (hasGarbage) this.#pager.beginSweep();
       this.review();
     });
@@ -194,8 +200,8 @@ export class SectionTasks {
   }
 
   /**
-   * Starts the background tasks that deliver sends, close ended channels, and call `onSendFailed`. Runs only once for
-   * each commit, because it goes through all channels.
+   * Starts the background tasks that deliver sends, tell receivers to forget the delivered ones, and call
+   * `onSendFailed`. Runs only once for each commit, because it goes through all receivers.
    */
   async #reviewSends(): Promise<void> {
     const [gate, rules, { closing, rejected, sends }] = [this.#gate, this.#rules, this.#sections];

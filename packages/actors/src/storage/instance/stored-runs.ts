@@ -7,7 +7,8 @@ import { type ActorRuntimeContext, type Attempts, begunAttempt } from "../../ker
 import type { OutputGate } from "../gate/output-gate.js";
 
 /**
- * Returns the stored attempts of a worker. Undefined unless its last run was counted after a crash, and has not ended.
+ * Returns the stored attempts of a worker, which decide its backoff after a crash. Undefined unless its last run was
+ * counted after a crash, and has not ended.
  */
 export function interruptedRuns({ contents }: OutputGate): Attempts | undefined {
   return contents.run;

@@ -8,8 +8,8 @@ import { PageCache } from "./page-cache.js";
 import type { Page, Pages } from "./pages.js";
 
 /**
- * The feeds of each instance, by the name of the list. They are no field of the instance, because most instances have
- * no followers.
+ * For each instance, the lists that streams follow with `followList`, by name. They are no field of the instance,
+ * because most instances have no such streams.
  */
 const feeds = new WeakMap<OutputGate, Map<string, ListFeed>>();
 
@@ -23,15 +23,22 @@ export class ListFeed {
   readonly #name: string;
   readonly #pages: PageCache;
   /**
-   * The callbacks that wake the followers when the durable head of the list has changed, or the instance has failed.
+   * The callbacks that wake the streams of `followList` when a change of the list has become durable, or the instance
+   * has failed.
    */
   readonly #followers = new Set<() => void>();
-  /** The refresh in progress, which waits until a new head of the list is durable. */
+  /**
+   * The refresh in progress, which waits until the latest change of the list is durable, and then shows it to the
+   * followers.
+   */
   #confirming: Promise<void> = Promise.resolve();
   /** The refresh that begins after the one in progress. All callers of `refresh` share it meanwhile. */
   #queued: Promise<void> | undefined;
 
-  /** Adds a follower to the feed of a list, and creates the feed if needed. The caller has to {@link leave} later. */
+  /**
+   * Adds a stream of `followList` to the feed that all followers of the list share, and creates the feed if needed. The
+   * caller has to {@link leave} later.
+   */
   static join(gate: OutputGate, name: string, pages: Pages, onChange: () => void): ListFeed {
     const ofGate = feeds.get(gate) ?? new Map<string, ListFeed>();
     const feed = ofGate.get(name) ?? new ListFeed(gate, name, pages);
@@ -40,7 +47,10 @@ export class ListFeed {
     return feed;
   }
 
-  /** Refreshes all feeds of an instance. Called after sealing a draft that may have changed its lists. */
+  /**
+   * Lets the streams that follow an instance's lists see new entries once those are durable. Called when writes that
+   * may have changed the lists have become final in memory.
+   */
   static changed(gate: OutputGate): void {
     for (const feed of feeds.get(gate)?.values() ?? []) void feed.refresh();
   }
@@ -59,8 +69,8 @@ export class ListFeed {
   }
 
   /**
-   * Brings `head` up to date. Resolves when all that is sealed now is durable and in `head`, or when the instance has
-   * failed.
+   * Updates `head`, the state of the list that followers read. Resolves when all changes that can no longer be undone
+   * are durable and in `head`, or when the instance has failed.
    */
   refresh(): Promise<void> {
     this.#queued ??= detached(() =>
@@ -95,14 +105,14 @@ export class ListFeed {
     if (head === before) return;
     try {
       await this.#gate.durable();
-      // Forget the cached pages if the old head had replaced entries. A cached page may still have the old entry, and
-      // the new head may no longer have the replacement.
+      // Forget the cached pages if `replaceEntry` had changed entries. A cached page may still have the old entry, and
+      // the list no longer notes the replacement once the page is rewritten in the store.
       if (before.replaced !== undefined) this.#pages.forget(before.generation);
       if (before.generation !== head.generation)
         for (const { generation } of [before, head]) this.#pages.forget(generation);
       this.head = head;
     } catch {
-      // The instance has failed. The followers are woken below, and throw the failure of the gate themselves.
+      // The instance has failed. The followers are woken below, and throw its error themselves.
     }
     for (const onChange of this.#followers) onChange();
   }

@@ -46,8 +46,8 @@ export async function* follow<Entry>(list: FollowedList<Entry>, from: number): A
   try {
     await feed.refresh();
     if (resumed === undefined && from > feed.head.end) {
-      // `from` is beyond the durable end, so it depends on the draft of a running call. Wait for that draft. If the
-      // call throws, the list ends before `from`.
+      // `from` is beyond the durable end, so it depends on uncommitted appends of a running call. Wait for their
+      // commit. If the call throws, the list ends before `from`.
       await Promise.allSettled([gate.pass(undefined)]);
       await feed.refresh();
     }

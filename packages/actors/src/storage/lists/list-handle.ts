@@ -17,8 +17,9 @@
  *    the same bytes.
  * 2. Unless it is trimmed, an entry leaves the head only when its page is durable.
  * 3. A page is deleted only when the record durably lists it as dead.
- * 4. An owner makes a fencing load of a page, checks that it still owns the actor, and only then writes the page. So a
- *    late write cannot bring back a page that a later owner has deleted.
+ * 4. An owner makes a fencing load of a page (a load that makes earlier writers of the page fail), checks that it still
+ *    owns the actor, and only then writes the page. So a late write cannot bring back a page that a later owner has
+ *    deleted.
  *
  * This file has the methods that the program calls. `list-head.ts` computes the new heads, `Pager` and `PageWriter` do
  * the background work, `Pages` makes the requests, and `ListReader` finds entries. `list-follower.ts` and `ListFeed`
@@ -53,16 +54,20 @@ const MAX_NAME = 256;
 export interface SectionAccess {
   readonly actor: string;
   read(): Sections | undefined;
-  /** Notes that the running code reads an item, or is about to write it. See `OneDraft.touch`. */
+  /**
+   * Notes that the running code reads an item, or is about to write it, to detect a conflict with the uncommitted
+   * writes of another running method. See `OneDraft.touch`.
+   */
   touch(item: Item): void;
   /**
-   * Returns the sealed lists that the running query has to read. Undefined outside queries.
+   * Returns the lists as the running query has to see them, without the uncommitted writes of a running method.
+   * Undefined outside queries.
    *
-   * @param isLatest whether to include the writes that were sealed since the query's first read
+   * @param isLatest whether to include the writes that have become final since the query's first read
    */
   queriedLists?(isLatest?: boolean): ReadonlyMap<string, ListHead> | undefined;
   /**
-   * Applies a change to the lists or sends as part of the draft.
+   * Applies a change to the lists or sends as a write of the program. In a method, it is undone if the method throws.
    *
    * @param isGrowing whether the change can add the actor's first list or send, which needs a later format of the
    *   record. The write is then refused if another host cannot read that format
@@ -192,7 +197,8 @@ export class ListHandle<Entry> implements StoredList<Entry> {
   }
 
   /**
-   * Changes the list in the draft if the list exists, and sets the background alarm if pages need work afterwards.
+   * Changes the list if it exists. If that leaves pages to delete or to rewrite, this sets an alarm for that background
+   * work.
    *
    * @param change returns whether it has left pages to delete or to rewrite
    */
@@ -204,7 +210,10 @@ export class ListHandle<Entry> implements StoredList<Entry> {
     }, false);
   }
 
-  /** Returns the head of the list, and notes the read, because the program is going to see the result. */
+  /**
+   * Returns the list's positions and newest entries. Notes the read, because the program may see an uncommitted write
+   * of another running method here.
+   */
   #readHead(): ListHead {
     this.#access.touch(["list", this.#name]);
     return this.#head();

@@ -7,19 +7,20 @@ import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js"
 import { type Sized, sized } from "../gate/section-values.js";
 
 /**
- * The size of a page: an append turns the tail of a list into a page at either limit. The limits are higher than
- * `LONG_TAIL`, so many entries in one commit get large pages.
+ * The size of a page: at either limit, an append turns the newest entries of a list (its tail) into a page, which then
+ * leaves the actor's record. The limits are higher than `LONG_TAIL`, so many entries in one commit get large pages.
  */
 const PAGE = { bytes: 12 * 1024, entries: 64 };
 /**
- * The size at which a commit turns the tail of a list into a page, because each commit writes the tail again.
- * PostgreSQL compresses a row above 2 kB, and moves it to another table. With the second limit, a tail of small entries
- * stays below 2 kB, and large entries still share a page.
+ * The size at which a commit turns the newest entries of a list (its tail) into a page, which is a record of its own.
+ * Until then, each commit writes them again. PostgreSQL compresses a row above 2 kB, and moves it to another table.
+ * With the second limit, a tail of small entries stays below 2 kB, and large entries still share a page.
  */
 const LONG_TAIL = { bytes: 3_000, bytesTimesEntries: 16_000 };
 /**
- * The most pages of a growing list that are reserved together, by a fencing load before their entries exist. The number
- * is part of the stored form, because deleting a list has to find all reserved pages.
+ * The most pages of a growing list that are reserved together, before their entries exist. Each page has to be loaded
+ * before it is written, and doing that in blocks saves requests. The number is part of the stored form, because
+ * deleting a list has to find all reserved pages.
  */
 const CLAIM_BLOCK = 16;
 /**
@@ -28,13 +29,13 @@ const CLAIM_BLOCK = 16;
  */
 export const MAX_UNPAGED_BYTES: number = 8 * 1024 * 1024;
 /**
- * An actor with many lists gets smaller pages, so that all tails together keep its record small. The byte limit of a
- * page is divided by at most this number.
+ * An actor with many lists gets smaller pages, so that the newest entries of all lists together keep its record small.
+ * The byte limit of a page is divided by at most this number.
  */
 const SHARES = 8;
 /**
- * How long after a trim or a deletion the unused pages of a list are deleted, in milliseconds. The delay lets one sweep
- * serve many trims.
+ * How long after a trim or a deletion the unused pages of a list are deleted, in milliseconds. The delay lets one
+ * deletion serve many trims.
  */
 export const SWEEP_MS = 10_000;
 
@@ -58,7 +59,8 @@ export function emptyList(generation: string, start = 0): ListHead {
 export const NO_LIST: ListHead = emptyList("");
 
 /**
- * Returns the head with one more entry. If the tail has reached the size of a page, it becomes a full page.
+ * Returns the list with one more entry. If its newest entries (the tail) have reached the size of a page, they become a
+ * full page, which is then moved out of the actor's record.
  *
  * @param lists the number of lists that the actor has. With more lists, pages are smaller
  */
@@ -73,20 +75,23 @@ export function hasLongTail({ tail, tailBytes }: ListHead): boolean {
   return tailBytes >= LONG_TAIL.bytes || tailBytes * tail.length >= LONG_TAIL.bytesTimesEntries;
 }
 
-/** Returns the head with its tail turned into a full page, which then waits in the record to be written. */
+/**
+ * Returns the list with its newest entries (the tail) turned into a full page, which then waits in the actor's record
+ * to be written as a record of its own.
+ */
 export function closed(list: ListHead): ListHead {
   return list.tail.length === 0 ? list : { ...list, full: [...list.full, list.tail], tail: NO_ENTRIES, tailBytes: 0 };
 }
 
 /**
- * Returns the head with the entry at a position replaced. Only the tail changes in place, because an owner may be
- * writing the full pages. An earlier entry is noted in `replaced` until its page is rewritten.
+ * Returns the list with the entry at a position replaced. Only the newest entries (the tail) change in place, because
+ * an owner may be writing the full pages. An earlier entry is noted in `replaced` until its page is rewritten.
  */
 export function replacedAt(list: ListHead, position: number, { stored }: Sized): ListHead {
   const index = position - (list.end - list.tail.length);
   if (index < 0) {
-    // Heads share their log of replacements. Copy the log if another head has appended to it, such as the head of a
-    // call that has thrown.
+    // The versions of a list share their log of replacements. Copy the log if another version has appended to it, such
+    // as that of a call that has thrown.
     const { replaced } = list;
     const log = replaced !== undefined && replaced.log.length === replaced.length ? replaced.log : replacementsOf(list);
     return { ...list, replaced: { log, length: log.push([position, stored]) } };
@@ -95,14 +100,17 @@ export function replacedAt(list: ListHead, position: number, { stored }: Sized):
   return { ...list, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
-/** Returns the head without the replacements in `done`, once their pages have been rewritten in the store. */
+/**
+ * Returns the list without its notes of the replaced entries in `done`, once their pages have been rewritten in the
+ * store.
+ */
 export function rewritten(list: ListHead, done: ReadonlySet<Replacement>): ListHead {
   const log = replacementsOf(list).filter((each) => !done.has(each));
   return { ...list, replaced: log.length > 0 ? { log, length: log.length } : undefined };
 }
 
 /**
- * Returns the head without the entries before a position. Only `start` changes while there are full pages, because an
+ * Returns the list without the entries before a position. Only `start` changes while there are full pages, because an
  * owner may be writing those pages.
  */
 export function trimmed(list: ListHead, position: number): ListHead {
@@ -112,15 +120,18 @@ export function trimmed(list: ListHead, position: number): ListHead {
   return { ...list, start, paged: start, tail: entriesOf(tail), tailBytes: sized(tail).bytes };
 }
 
-/** Returns the head without its first full pages, once those pages are durable as records of their own. */
+/**
+ * Removes the first full pages from the part of a list that is in the actor's record, once those pages are durable as
+ * records of their own.
+ */
 export function pagedOut(list: ListHead, pages: number): ListHead {
   const paged = list.full.slice(0, pages).reduce((sum, { length }) => sum + length, list.paged);
   return trimmed({ ...list, paged, nextPage: list.nextPage + pages, full: list.full.slice(pages) }, 0);
 }
 
 /**
- * Returns the page number, exclusive, up to which an owner may reserve pages with a fencing load when a list has
- * `pages` pages. Pages are reserved in blocks, and a short list has smaller blocks.
+ * Returns the page number, exclusive, up to which an owner may reserve pages ahead when a list has `pages` pages. Pages
+ * are reserved in blocks to save requests, and a short list has smaller blocks.
  */
 export function claimableUntil(pages: number): number {
   const block = pages <= 1 ? 1 : pages <= 4 ? 4 : CLAIM_BLOCK;
@@ -129,7 +140,7 @@ export function claimableUntil(pages: number): number {
 
 /**
  * The range of all pages of a list that may exist in the store, including the empty pages that any owner may have
- * reserved with a fencing load. These have to be deleted with the list. Undefined if there are none.
+ * reserved ahead. These have to be deleted with the list. Undefined if there are none.
  */
 export function pagesOf({ firstPage, full, generation, nextPage }: ListHead): PageRange | undefined {
   const to = claimableUntil(nextPage + full.length);

@@ -37,8 +37,8 @@ function entriesInRecord({ full, paged, tail }: ListHead, from: number, to: numb
 }
 
 /**
- * Reads the entries of a list as one version of its head describes it, and loads the pages that they are in. Pages have
- * to be searched, because an index of them in the head would grow with the list.
+ * Reads the entries of a list as it was at one moment, and loads the pages (records with older entries) that they are
+ * in. Pages have to be searched, because an index of them in the actor's record would grow with the list.
  */
 export class ListReader {
   readonly #pages: PageSource;

@@ -1,6 +1,7 @@
 /**
- * Helpers for Rollcall's own lists, in which it keeps receipts and backlogs of sends. The functions that change a list
- * may be called only inside `OutputGate.amend`, which gets the change committed.
+ * Helpers for Rollcall's own lists, in which it keeps the receipts of idempotency keys, and the sends that do not fit
+ * into the record. The functions that change a list may be called only inside `OutputGate.amend`, which gets the change
+ * committed.
  */
 import type { Stored } from "../../kernel/index.js";
 import type { ListHead } from "../gate/section-forms.js";
@@ -9,7 +10,7 @@ import { NO_LIST, nameOfRange, pagesOf, trimmed } from "./list-head.js";
 import { readList } from "./list-reader.js";
 import type { Page, Pages } from "./pages.js";
 
-/** The head of a list, without the changes of the draft. */
+/** The positions and newest entries of a list, without the uncommitted changes of the running method. */
 export const headOf = ({ lists }: Sections, name: string): ListHead => lists.sealedOf(name) ?? NO_LIST;
 
 export function readOwn(
@@ -36,7 +37,10 @@ export function trimList({ lists }: Sections, name: string, position: number): v
   lists.amend(name, (list) => list && trimmed(list, position));
 }
 
-/** Deletes a list, and marks its pages as dead. The draft must not have changed the list. */
+/**
+ * Deletes a list, and notes its pages for deletion in the background. The running method must have no uncommitted
+ * change to the list.
+ */
 export function discardList(sections: Sections, name: string): void {
   const pages = pagesOf(headOf(sections, name));
   sections.lists.amend(name, () => undefined);

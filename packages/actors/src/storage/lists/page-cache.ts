@@ -18,7 +18,7 @@ const caches = new WeakMap<Pages, PageCache>();
  */
 export class PageCache {
   readonly #pages: Pages;
-  /** The cached pages by generation and number, the least recently used page first. */
+  /** The cached pages by the id of their list and their number, the least recently used page first. */
   readonly #cached = new Map<string, CachedPage>();
   #bytes = 0;
 

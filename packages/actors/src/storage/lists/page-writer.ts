@@ -11,22 +11,22 @@ import type { ClaimedPage, Pages } from "./pages.js";
 const BUSY_MS = 20;
 
 /**
- * Writes the full pages of one instance's lists to the store. While a list keeps growing, its pages need hardly any
- * request of their own: their fencing loads are made in blocks, and their writes share a request with the next write of
- * the record.
+ * Writes the older entries of one instance's lists to the store, as records of their own (pages). While a list keeps
+ * growing, its pages need hardly any request of their own: the loads that have to precede their writes are made in
+ * blocks, and their writes share a request with the next write of the record.
  */
 export class PageWriter {
   readonly #gate: OutputGate;
   readonly #pages: Pages;
   readonly #clock: Clock;
   /**
-   * The pages that a fencing load has reserved for each list and that are not written yet, with their versions. By the
-   * generation of the list. A list with an entry here has got a page before, and counts as growing.
+   * The pages that were loaded ahead and are not written yet, with their versions, so that writing them needs no
+   * further load. By the id of the list. A list with an entry here has got a page before, and counts as growing.
    */
   readonly #claims = new Map<string, readonly ClaimedPage[]>();
   /**
-   * The full pages in the latest write of the record: `ends` has the page number at which they end, by the generation
-   * of their list. Those pages may be written once `durable` has resolved.
+   * The full pages whose boundaries the latest write of the actor's record commits: `ends` has the page number at which
+   * they end, by the id of their list. Those pages may be written once `durable` has resolved.
    */
   #sent: { readonly ends: ReadonlyMap<string, number>; readonly durable: Promise<void> } | undefined;
   #sentAt = -Infinity;
@@ -83,13 +83,13 @@ export class PageWriter {
       claimed = claimed.concat(await this.#pages.claim({ generation, from: nextPage + claimed.length, to }));
     }
     if (isGrowing && this.#isBusy && !this.#isWriteDue) await this.#awaitWrite();
-    // Check that this instance still owns the actor, between the fencing load of the pages and their commit. A later
-    // owner loads the pages before it deletes them, and so fences this commit, however late the commit arrives.
+    // Check that this instance still owns the actor, between the load of the pages and their commit. A later owner
+    // loads the pages before it deletes them, which makes this commit fail, however late the commit arrives.
     await this.#gate.owned();
     const bytes = await this.#pages.write(this.#gate.id.key, list, claimed.slice(0, count), isGrowing);
     if (bytes === undefined) {
-      // The write was fenced. If the pages were reserved in an earlier step, try again without an error: a reserved
-      // page is an empty record, which may be deleted at any time.
+      // The write was refused, because a page's version has changed. If the pages were reserved in an earlier step, try
+      // again without an error: a reserved page is an empty record, which may be deleted at any time.
       if (earlier?.length) return { count: 0, bytes: 0 };
       throw new Error("another request has claimed a page meanwhile");
     }

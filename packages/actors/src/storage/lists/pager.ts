@@ -27,14 +27,17 @@ export interface PagerContext {
 }
 
 /**
- * The background task for the lists of one instance. It moves full pages out of the record, rewrites pages whose
- * entries were replaced, and *sweeps*: it finds and deletes the pages of trimmed entries and of deleted lists. It does
- * only one of these jobs at a time.
+ * The background task for the lists of one instance. It moves older entries out of the actor's record into records of
+ * their own (pages), rewrites pages whose entries were replaced, and *sweeps*: it finds and deletes the pages of
+ * trimmed entries and of deleted lists. It does only one of these jobs at a time.
  */
 export class Pager implements BackgroundTask {
   readonly #context: PagerContext;
   readonly #sections: Sections;
-  /** The names of the lists in which the present sweep has still to look for unused pages. Undefined between sweeps. */
+  /**
+   * The names of the lists that still have to be searched for unused pages to delete. Undefined while no such cleanup
+   * (sweep) is in progress.
+   */
   #unswept: string[] | undefined;
   #isFailing = false;
   #writer: PageWriter | undefined;
@@ -58,7 +61,8 @@ export class Pager implements BackgroundTask {
   }
 
   /**
-   * Turns long tails into full pages, just before a commit takes the record.
+   * Turns the newest entries of each list into a full page if they have grown long, so that later commits need not
+   * write them again. Called just before a commit takes the record.
    *
    * @returns whether that commit has full pages, which have to be written afterwards
    */
@@ -66,8 +70,8 @@ export class Pager implements BackgroundTask {
     const { lists } = this.#sections;
     const withPages: ListHead[] = [];
     for (const [name, before] of lists.sealed) {
-      // Leave a list alone if the draft has changed it. The draft may have put other page boundaries around the same
-      // entries.
+      // Leave a list alone if the running method has an uncommitted change to it. That change may have put other page
+      // boundaries around the same entries.
       const list = hasLongTail(before) && !lists.before?.has(name) ? closed(before) : before;
       if (list !== before) lists.load(name, list);
       if (list.full.length > 0) withPages.push(list);
@@ -126,8 +130,8 @@ export class Pager implements BackgroundTask {
     const positions = [...entries.keys()].filter((position) => position < paged).sort((one, other) => one - other);
     const reader = new ListReader(pages, list);
     await gate.durable();
-    // Replacements of trimmed entries need a rewrite only in the page that has the start of the list. The sweep deletes
-    // all earlier pages.
+    // Replacements of trimmed entries need a rewrite only in the page that has the start of the list. All earlier pages
+    // are going to be deleted.
     let doneUntil = start < paged ? 0 : paged;
     let count = 0;
     for (const position of positions) {
@@ -171,7 +175,7 @@ export class Pager implements BackgroundTask {
 
   async #delete(range: PageRange): Promise<void> {
     const { gate, pages } = this.#context;
-    // Delete the pages only when the record durably lists them as dead. Until then, the next owner would need them.
+    // Delete the pages only when the record durably lists them as unused. Until then, the next owner would need them.
     await gate.durable();
     const rest = await pages.deleteSome(range);
     this.#writer?.keep(this.#sections.lists.sealed.values());
@@ -180,7 +184,7 @@ export class Pager implements BackgroundTask {
 }
 
 /**
- * Wraps a change of a list head, so that it applies only while the list has the same generation. A call may have
+ * Wraps a change of a list, so that it applies only while the list has the same id (`generation`). A call may have
  * deleted the list meanwhile, and begun another list under its name.
  */
 function ifSame({ generation }: ListHead, change: (list: ListHead) => ListHead) {

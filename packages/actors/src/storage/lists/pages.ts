@@ -7,7 +7,7 @@ import { SECTIONS_FORMAT } from "../gate/stored-state.js";
 import type { StoreQueue } from "../io/store-queue.js";
 import { writeOnce } from "../io/write-once.js";
 
-/** The most pages that one background step deletes. The step needs a fencing load of each page. */
+/** The most pages of a list that one background step deletes. The step has to load each page first. */
 const DELETED_AT_ONCE = 256;
 
 /**
@@ -78,10 +78,12 @@ export class Pages {
   }
 
   /**
-   * Writes the first full pages of a list, one for each element of `claimed`. The head has to be committed already.
+   * Writes the first full pages of a list as records of their own, one for each element of `claimed`. The actor's
+   * record has to have committed their boundaries already.
    *
    * @param mayShare whether small pages may share a request with the commits of actors' records
-   * @returns the bytes of the written pages. Undefined if another load has fenced a write
+   * @returns the bytes of the written pages. Undefined if a write was refused, because the version of its page has
+   *   changed since it was reserved
    */
   async write(
     key: string,
@@ -99,7 +101,8 @@ export class Pages {
   }
 
   /**
-   * Replaces entries of a durable page. Its fencing load stops each earlier write of the page that is still under way.
+   * Replaces entries of a durable page. Loading the page first makes each earlier write of it fail that is still under
+   * way.
    *
    * @param confirm awaited between the load and the commit, and resolves only while the instance owns its record
    * @returns the position after the page
@@ -142,9 +145,9 @@ export class Pages {
   }
 
   /**
-   * Writes `states` to the pages that a fencing load has reserved, and deletes the pages that get no state.
+   * Writes `states` to the pages that `claim` or another load has reserved, and deletes the pages that get no state.
    *
-   * @returns false if another load has fenced a write
+   * @returns false if a write was refused, because the version of its page has changed since that load
    */
   async #tryCommit(claimed: readonly ClaimedPage[], states: readonly string[], isShared: boolean): Promise<boolean> {
     const writes = claimed.map((page, at) => {

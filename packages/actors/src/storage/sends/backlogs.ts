@@ -11,11 +11,15 @@ import type { ListRules } from "../lists/pages.js";
 import { bytesOfQueue, enqueued, IN_RECORD, lengthOfBacklog, needsOwnBacklog, SHARES } from "./send-places.js";
 
 /**
- * Limits how fast a backlog is emptied. Its sends enter the record only while fewer than this many deliveries, and
- * fewer than this many calls of `onSendFailed`, wait for the outcome of their first attempt.
+ * Limits how fast an overflow list of sends (backlog) is emptied, to keep the sender's record small. As a rule, its
+ * sends enter the record only while fewer than this many deliveries, and fewer than this many calls of `onSendFailed`,
+ * wait for the outcome of their first attempt.
  */
 const UNDER_WAY = IN_RECORD.channels / 2;
-/** How many sends move from a receiver's backlog into a new channel. The delivery fetches the further sends itself. */
+/**
+ * How many sends move from a receiver's overflow list (backlog) into the record to begin a delivery. The delivery
+ * fetches the further sends itself.
+ */
 const FIRST_SENDS = 4;
 
 export interface BacklogRules extends ListRules {
@@ -29,9 +33,9 @@ interface Taken {
 
 /**
  * Moves the sends of one instance from its *backlogs* (lists of the sends that did not fit into the record) towards its
- * channels, from which they are delivered. A send leaves one place and enters the next in one amendment, so it is never
- * lost or doubled. While a backlog exists, new sends join that backlog and no later place, so the amendment is right
- * whether the draft is sealed or undone.
+ * *channels* (the queues in the record), from which they are delivered. A send leaves one place and enters the next in
+ * one commit, so it is never lost or doubled. While a backlog exists, new sends join that backlog and no later place,
+ * so the move is right whether the running method returns or throws.
  *
  * There is a backlog for each busy receiver, and one for each type of entities with many receivers. `rollcall entity`
  * shows the latter as a list, such as `sends to feed "*"`.
@@ -54,14 +58,20 @@ export class Backlogs {
     this.#onAmended = onAmended;
   }
 
-  /** Moves sends from a receiver's backlog into its channel, up to `length` queued sends, if the record has room. */
+  /**
+   * Moves sends from a receiver's overflow list into its queue in the record, up to `length` queued sends, if the
+   * record has room.
+   */
   async fill(to: string, length: number): Promise<void> {
     const channel = this.#sections.sends.sealedOf(to);
     const [missing, room] = [length - (channel?.queue.length ?? 0), this.#stepBytes - bytesOfQueue(channel)];
     if (missing > 0 && room > 0 && !this.#isCrowded()) await this.#move(to, missing, room);
   }
 
-  /** Returns the background task that begins channels for the sends of a backlog, and deletes the emptied backlog. */
+  /**
+   * Returns the background task that moves sends from an overflow list (backlog) into the record so that their delivery
+   * begins, and deletes the emptied list.
+   */
   taskOf(address: string): BackgroundTask {
     return {
       isDue: () => this.#isDue(address),
@@ -89,12 +99,12 @@ export class Backlogs {
     if (lengthOfBacklog(this.#sections, address) === 0) return this.#isSpent(address);
     if (sends.sealedOf(address) !== undefined) return false;
     const channels = isTypeAddress(address) ? [...sends.sealed].filter(([to]) => covers(address, to)) : [];
-    // Wait while too many channels are in their first attempt. Receivers that fail do not count, so that they hold up
-    // no other receiver.
+    // Wait while the deliveries to too many receivers are in their first attempt. Receivers that fail do not count, so
+    // that they hold up no other receiver.
     if (channels.filter(([, { queue }]) => queue[0]?.attempts === undefined).length >= UNDER_WAY) return false;
     if (!this.#isCrowded() && lists.bytes < MAX_UNPAGED_BYTES) return true;
-    // The record is full. Go on only if none of its channels and rejected sends belongs to this backlog, so that other
-    // receivers cannot block this backlog.
+    // The record is full. Go on only if none of its pending or rejected sends is for a receiver of this overflow list,
+    // so that other receivers cannot block the list.
     return channels.length === 0 && ![...rejected.now.values()].some(({ to }) => covers(address, to));
   }
 
@@ -108,7 +118,7 @@ export class Backlogs {
     return [...rejected.now.values()].filter(({ attempts }) => attempts === undefined).length >= UNDER_WAY;
   }
 
-  /** Whether a backlog exists but has no sends left, not even in the draft, so that it can be deleted. */
+  /** Whether an overflow list exists but has no sends left, not even uncommitted ones, so that it can be deleted. */
   #isSpent(address: string): boolean {
     const list = this.#sections.lists.now.get(backlogOf(address));
     return list !== undefined && list.start === list.end;
@@ -157,8 +167,8 @@ export class Backlogs {
   }
 
   /**
-   * Returns an entry of a backlog as a send, and throws if the entry is damaged. A damaged send in a channel would make
-   * the whole record unreadable.
+   * Returns an entry of an overflow list as a send, and throws if the entry is damaged. Moving a damaged send into the
+   * record would make the whole record unreadable.
    */
   #checked(address: string, entry: unknown): WaitingSend {
     const send = entry as WaitingSend;

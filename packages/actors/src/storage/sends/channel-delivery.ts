@@ -53,7 +53,8 @@ export interface SendRules extends RetryRules {
 }
 
 /**
- * Makes a control call to a receiver: asks for a ticket if `closes` is null, and otherwise closes that channel.
+ * Makes a control call to a receiver. If `closes` is null, it asks for a ticket, with which the receiver tells new
+ * sends from late copies. Otherwise it tells the receiver to forget that delivered queue of sends (channel).
  * Interceptors do not see the call, because no method of the program runs.
  */
 function control(target: Target, closes: string | null, name = "a send"): Promise<unknown> {
@@ -63,7 +64,7 @@ function control(target: Target, closes: string | null, name = "a send"): Promis
 
 /**
  * Delivers the stored sends of one instance to one receiver, in order. Each attempt sends a window of them as calls,
- * and removes the sends that the receiver has handled or rejected from the channel.
+ * and removes those that the receiver has handled or rejected from the queue (the channel).
  */
 export class ChannelDelivery implements SendWork {
   readonly kind: string;
@@ -78,7 +79,10 @@ export class ChannelDelivery implements SendWork {
    * later, the receiver was slow and has not crashed.
    */
   #timedOutAt: string | undefined;
-  /** Whether the last attempt has failed in the call that delivers a send, and not earlier, as in getting a ticket. */
+  /**
+   * Whether the last attempt has failed in the call that delivers a send, and not while preparing it. Only then can the
+   * error come from the receiver's method.
+   */
   #hasCallFailed = false;
   #window = WINDOW.first;
 
@@ -117,10 +121,12 @@ export class ChannelDelivery implements SendWork {
     this.#window = Math.min(this.#window, this.#rules.mailboxes.shareOf(this.target));
     if (this.#backlog > 0) await this.#backlogs.fill(this.target, this.#window + 1);
     const channel = this.#channel() as Channel;
-    // Keep one send back while there is a backlog. A channel that runs empty ends, and the next one begins slowly.
+    // Keep one send back while more wait in an overflow list (backlog). A queue that runs empty is closed, and the next
+    // one begins slowly, with few sends in flight.
     if (this.#backlog > 0) this.#window = Math.max(1, Math.min(this.#window, channel.queue.length - 1));
     // Confirm that this instance still owns its record, and that the sends are durable. This has to follow getting the
-    // ticket, so that a late copy of a send cannot open a closed channel again. See `Receiver`.
+    // receiver's ticket, so that the receiver can recognise a late copy of a send that it has forgotten, and does not
+    // run it again. See `Receiver`.
     await this.#gate.durable();
     const results = await this.#send(target, channel, this.#ticket);
     const responses: SendResponse[] = [];
@@ -135,7 +141,8 @@ export class ChannelDelivery implements SendWork {
       throw results[0].reason;
     }
     if (!hadTicket) throw new Error("the receiver has restarted");
-    // Get a new ticket. The receiver has moved since the last delivery, which is no failure.
+    // The ticket that lets the receiver accept these sends is out of date, for example because the receiver has moved
+    // since the last delivery. That is no failure, so get a new ticket and try again.
     this.#ticket = undefined;
     return this.#deliver();
   }
@@ -146,8 +153,8 @@ export class ChannelDelivery implements SendWork {
 
   /**
    * Whether the receiver may have crashed during the failed attempt. A timeout counts, because a crash that is noticed
-   * late looks like a timeout. But a timeout does not count if the receiver has survived an earlier one, or if there is
-   * no ticket yet, because then no send was in flight.
+   * late looks like a timeout. But a timeout does not count if the receiver has survived an earlier one, or if it
+   * happened while asking for the ticket, before any send was in flight.
    */
   isInterruption(error: unknown): boolean {
     if (!isActorError(error) || isSafeToRepeat(error) || isPassedOn(error)) return false;
@@ -228,7 +235,8 @@ export class ChannelDelivery implements SendWork {
     const to = this.target;
     this.#timedOutAt = undefined;
     const isOver = this.#channel()?.queue.length === responses.length;
-    // If the sealed queue is empty now, the channel ends. Sends that are only in the draft then get a new channel.
+    // If all committed sends are delivered now, this numbered sequence of sends (channel) ends. Uncommitted sends of
+    // the running method then begin a new one.
     const next = isOver ? { id: this.#rules.newId(), done: 0 } : { id, done: done + responses.length };
     this.#gate.amend(({ closing, rejected, sends }) => {
       sends.amend(to, (channel) => {
@@ -252,8 +260,8 @@ export class ChannelDelivery implements SendWork {
 }
 
 /**
- * Returns the background task that tells a receiver that a channel has ended, so that the receiver can delete its
- * cursor for the channel.
+ * Returns the background task that tells a receiver that a queue of sends (channel) is delivered completely, so that
+ * the receiver can delete its note of which of these sends it has handled.
  */
 export function channelClosing(gate: OutputGate, rules: SendRules, id: string, to: string): BackgroundTask {
   const { closing } = gate.contents.useSections();
@@ -262,8 +270,8 @@ export function channelClosing(gate: OutputGate, rules: SendRules, id: string, t
     lastPauseMs: LAST_RETRY_MS,
     isDue: () => closing.now.has(id),
     async step() {
-      // Tell the receiver only when the end of the channel is durable. Until then, the sender's next instance would
-      // repeat the sends, and the receiver would need its cursor to drop them.
+      // Tell the receiver only when the sends are durably removed from the sender's record. Until then, the sender's
+      // next instance would repeat the sends, and the receiver would have to remember them to drop them.
       await gate.durable();
       await control(rules.targetOf(to), id);
       gate.amend(() => closing.amend(id, () => undefined));

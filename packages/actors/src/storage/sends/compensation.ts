@@ -30,8 +30,8 @@ export class Compensation implements SendWork {
   readonly #rules: SendRules;
   readonly #id: string;
   /**
-   * Tells `HungTasks` that the hook has ended. Set once the present attempt has called the hook, so it also shows
-   * whether an error comes from the hook.
+   * Tells `HungTasks`, which pauses hooks that hang, that `onSendFailed` has ended. Set once the present attempt has
+   * called the hook, so it also shows whether an error comes from the hook.
    */
   #ended: ((isDone: boolean) => void) | undefined;
 

@@ -17,8 +17,9 @@ import { KeyedMutex, runOnce } from "../once/run-once.js";
 import { interrupted, reviveError, storeError } from "../once/stored-errors.js";
 
 /**
- * How long a receiver remembers that a channel was closed, so that it can refuse late copies of its sends. In
- * milliseconds. A shorter time would be safe too, and would only make more tickets invalid.
+ * How long, at least, a receiver remembers that a sender has closed a queue of sends (channel), so that it can refuse
+ * late copies of those sends. In milliseconds. A shorter time would be safe too: more senders would have to fetch a new
+ * ticket, and repeat their send.
  */
 const REMEMBER_MS = 10_000;
 
@@ -29,15 +30,15 @@ export interface ReceiverRules extends SharedRules {
 
 /**
  * What a receiver responds to a send: `done` if the send has taken effect, or the rejection if its method has failed.
- * `again` asks the sender to repeat the send, because the ticket is out of date, or an earlier send of the channel is
- * missing.
+ * `again` asks the sender to repeat the send, because an earlier send is missing, or the receiver cannot rule out that
+ * this is a late copy (see the tickets of `Receiver`).
  */
 export type SendResponse = "done" | "again" | Rejection;
 
 /**
- * The receiving side of sends: lets each send to one instance take effect once, and in order. For each open channel,
- * the record has a *cursor* with the number of the last send that was handled. The cursor is deleted when the sender
- * closes the channel.
+ * The receiving side of sends: lets each send to one instance take effect once, and in order. For each open *channel*
+ * (the numbered sends of one sender), the record has a *cursor* with the number of the last send that was handled. The
+ * cursor is deleted when the sender closes the channel.
  *
  * A copy of a send can arrive even after that, from a sender that was paused, and must not open the channel again. So
  * only a send with a valid *ticket* opens a channel. A ticket names this instance, and how many channels it has closed
@@ -50,7 +51,10 @@ export class Receiver {
   readonly #rules: ReceiverRules;
   readonly #id: string;
   readonly #turns = new KeyedMutex();
-  /** The channels that were closed recently, each with its time. `#forgotten` counts those that were closed earlier. */
+  /**
+   * The queues of sends (channels) that their senders have closed recently, each with its time, so that late copies of
+   * their sends are refused. `#forgotten` counts those that were closed earlier.
+   */
   readonly #closed = new Map<string, number>();
   #forgotten = 0;
 
@@ -80,8 +84,8 @@ export class Receiver {
     const { channel, done, number } = sent;
     return this.#turns.take(channel, () => {
       const cursor = this.#cursorOf(channel);
-      // Skip the sends that the sender knows as done. So a receiver that was erased, and has lost its cursor, goes on
-      // where the sender is.
+      // Skip the sends that the sender knows as done. So a receiver that was erased, and has forgotten which sends it
+      // has handled, goes on where the sender is.
       const last = Math.max(cursor?.last ?? 0, done);
       if ((cursor === undefined && !this.#mayOpen(sent)) || number > last + 1) return "again";
       return number <= last ? (cursor?.rejected[number] ?? "done") : this.#run(turn, sent, method, run);

@@ -50,7 +50,7 @@ export interface SendWork {
 }
 
 /**
- * Applies the retry policy to the sends and compensations of one instance.
+ * Applies the retry policy to the sends of one instance, and to its compensations (calls of `onSendFailed`).
  *
  * A first attempt is not stored, so a send that succeeds costs no further commit. In exchange, a send that is loaded
  * without attempts counts as interrupted once. Each later attempt is durable before it begins.
@@ -67,8 +67,8 @@ export class SendAttempts {
   readonly #rules: RetryRules;
   readonly #loaded = new WeakSet<Send>();
   /**
-   * The retries in progress, by the object that the record has for them. Each function stores its attempt as failed, in
-   * case the instance stops first.
+   * The retries in progress, by their stored counts. Each function stores its attempt as failed, in case the instance
+   * stops first.
    */
   readonly #running = new Map<Attempts, () => void>();
   #isStopping = false;
@@ -91,7 +91,8 @@ export class SendAttempts {
   pausedUntil(): number {
     const endOf = ({ attempts }: Send) => (attempts === undefined || this.#running.has(attempts) ? 0 : attempts.nextAt);
     const sends = this.#sends();
-    // If the record has no sends, they are all in a backlog, which is about to begin a channel. So nothing pauses.
+    // If the record has no sends, they are all in an overflow list (backlog), and are about to be delivered. So nothing
+    // pauses.
     return sends.length === 0 ? 0 : sends.reduce((first, send) => Math.min(first, endOf(send)), Infinity);
   }
 
@@ -127,8 +128,9 @@ export class SendAttempts {
   }
 
   /**
-   * Makes one attempt of a delivery or compensation. If the attempt fails, this stores the backoff and reports the
-   * error. Rejects only if the attempt cannot be stored.
+   * Makes one attempt to deliver sends, or to call `onSendFailed`. If the attempt fails, this stores the backoff and
+   * reports the error. Rejects instead if the instance has failed, or an outage of the store keeps it from storing the
+   * attempt.
    */
   async #attempt(work: SendWork): Promise<void> {
     const [gate, { clock, random }, send] = [this.#gate, this.#rules, work.next()];

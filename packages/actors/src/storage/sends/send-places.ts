@@ -1,20 +1,21 @@
 /**
- * Decides where in the sender's storage a send waits for its delivery. A send moves from the backlog of its receiver's
- * type to the backlog of its receiver, and from there to the channel in the record. A send skips a backlog only if that
- * backlog does not exist, so it overtakes no earlier send.
+ * Decides where in the sender's storage a send waits for its delivery. Sends are delivered from a queue in the record
+ * (the receiver's *channel*). Those that do not fit wait in an overflow list (a *backlog*): a send moves from the
+ * backlog of its receiver's type to the backlog of its receiver, and from there to the channel. A send skips a backlog
+ * only if that backlog does not exist, so it overtakes no earlier send.
  */
 import { backlogOf, typeAddressOf } from "../gate/backlog-names.js";
 import type { Channel, Send } from "../gate/section-forms.js";
 import type { Sections } from "../gate/sections.js";
 
 /**
- * Once the sends to one receiver take this many bytes of the record, new sends go to that receiver's backlog, because
- * each commit writes all sends in the record.
+ * Once the sends to one receiver take this many bytes of the record, new sends go to an overflow list (backlog) for
+ * that receiver, because each commit writes all sends in the record.
  */
 const QUEUE_BYTES = 4_096;
 /**
- * Once a record has this many channels, or this many bytes in all channels, new sends go to the backlog that all
- * entities of the receiver's type share.
+ * Once a record has sends to this many receivers, or this many bytes of sends, new sends to entities go to an overflow
+ * list (backlog) that all entities of the receiver's type share. That keeps the record small.
  */
 export const IN_RECORD = { channels: 256, bytes: 262_144 } as const;
 /**
@@ -38,8 +39,8 @@ export function enqueued(channel: Channel, sends: readonly Send[], bytes: number
 }
 
 /**
- * Decides where a new send has to wait. Returns the address of a backlog, or undefined if the send goes straight into
- * the channel of its receiver.
+ * Decides where a new send has to wait. Returns the receiver or type in whose overflow list (backlog) it waits, or
+ * undefined if the send goes straight into its receiver's queue in the record.
  *
  * @param mayBegin whether a new backlog may be created
  */
@@ -63,7 +64,7 @@ export function needsOwnBacklog(
   return channel !== undefined && bytesOfQueue(channel) + bytes > QUEUE_BYTES && mayBegin();
 }
 
-/** The number of sends that wait in a backlog, without the sends of the draft. */
+/** The number of sends that wait in an overflow list (backlog), without the uncommitted sends of the running method. */
 export function lengthOfBacklog(sections: Sections | undefined, address: string): number {
   const { end = 0, start = 0 } = sections?.lists.sealedOf(backlogOf(address)) ?? {};
   return end - start;

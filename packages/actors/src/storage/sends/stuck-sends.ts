@@ -21,7 +21,7 @@ interface Report {
  * Summarises the pending sends to one receiver for reports: the oldest send, and how many there are.
  *
  * @param queue the sends in the record, the oldest first. Must not be empty
- * @param backlog the number of further sends, which wait in a backlog
+ * @param backlog the number of further sends, which wait in an overflow list
  */
 export function pendingSends(to: string, queue: readonly Send[], isRejected: boolean, backlog = 0): PendingSends {
   const { at: since, method } = queue[0] as Send;
