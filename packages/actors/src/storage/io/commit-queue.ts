@@ -8,8 +8,8 @@ import { RequestWindow } from "./request-window.js";
 import { type TakenWrite, takeWrite, unknownOutcome, type Writer } from "./writer.js";
 
 /**
- * The least limit on the cost of one commit (see `costOf`). Timeouts shrink the limit down to this, and each successful
- * commit raises it by this much again.
+ * The lowest value of the limit on a commit's size, in bytes (see `costOf`). After a timeout, commits get smaller so
+ * that they can end in time, but not below this. Each successful commit raises the limit by this much again.
  */
 const LEAST_COST = BATCH_BYTES / 16;
 
@@ -43,7 +43,7 @@ export class CommitQueue {
    * from then.
    */
   #queuedAt = 0;
-  /** The timer that begins the next commits. Set while they are scheduled. */
+  /** The timer that begins the next commits. Set while they are scheduled, so that they are not scheduled twice. */
   #committing: Timer | undefined;
   readonly #inFlight = new RequestWindow();
   readonly #opening: DeadlineTimer;
@@ -73,8 +73,8 @@ export class CommitQueue {
   }
 
   /**
-   * Sends writes that have been taken from their writers as one commit, and tells each writer the outcome. Fenced and
-   * failed writes may be tried again first.
+   * Sends writes that have been taken from their writers as one commit, and tells each writer the outcome. A write that
+   * has failed, or was fenced (its record had another version), may be tried again first.
    */
   async send(taken: readonly TakenWrite[]): Promise<void> {
     const { clock, commit, onFenced } = this.#context;
@@ -217,8 +217,8 @@ export class CommitQueue {
     if (writer.fenced !== undefined) return;
     this.#writers.delete(writer);
     const isRefused = isReadOnly(error);
-    // Do not hold a writer twice. If a read-only store has refused the writer's write in flight, that write has a wait
-    // of its own, and the writer returns to the queue afterwards.
+    // Do not let a writer wait for the end of the outage twice. If a read-only store has refused the writer's write in
+    // flight, that write has a wait of its own, and the writer returns to the queue afterwards.
     if (this.#held.has(writer) || (isRefused && writer.isWriting)) return;
     this.#held.add(writer);
     const works = await (isRefused
@@ -291,8 +291,8 @@ function refuse({ unknown, writer }: TakenWrite, error: unknown): void {
 const notStored = (error: unknown) => `they are not stored: ${describeThrown(error)}`;
 
 /**
- * Whether a refused write belongs to an instance whose record no earlier attempt can have changed, so that the write is
- * certainly not stored. A removal never counts, because `repeat` gives it up at once.
+ * Whether a refused write belongs to an actor whose record no earlier attempt can have changed, so that its callers can
+ * be told that the write is certainly not stored. A removal never counts, because `repeat` gives it up at once.
  */
 function isUntouched(taken: TakenWrite): boolean {
   return taken.writer.unchanged !== undefined && !taken.unknown && !taken.isReclaimed && !isRemoval(taken);

@@ -13,7 +13,7 @@ export interface Verdict<Entry> {
   readonly again: readonly (readonly Entry[])[];
   /**
    * Whether the records of the request have caused the failure, because they are locked or were rejected. The store has
-   * changed nothing then.
+   * changed nothing then, so the writes of this attempt are certainly not stored.
    */
   readonly areToBlame: boolean;
   /**
@@ -65,7 +65,8 @@ export function isTimeout(error: unknown): boolean {
 
 /** Whether an error of the store may pass soon, so that the request is worth repeating while its call waits. */
 export function isTransient(error: unknown): boolean {
-  // Treat a locked identity or tenure record as an outage: all loads need these records, whatever their key.
+  // Treat it as an outage if the database has locked the record of the store's identity, or of a node's lease (its
+  // tenure). All loads need these records, whatever their key.
   if (blameOf(error).locked.some((id) => /\/(~identity$|\$\/tenures$)/.test(Object(id).collection))) return true;
   return (isInterruption(error) || isReadOnly(error)) && !(error instanceof WrongStoreError);
 }

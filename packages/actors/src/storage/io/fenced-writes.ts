@@ -6,8 +6,8 @@ import { settle } from "./settlement.js";
 import { type TakenWrite, unknownOutcome } from "./writer.js";
 
 /**
- * For so long after a rollback of the store, a fenced write is blamed on the rollback, and not on another instance. In
- * milliseconds.
+ * For so long after the store was found to have lost writes (a rollback), the error for a write with an outdated
+ * version blames that rollback, and not another instance of the actor. In milliseconds.
  */
 const ROLLBACK_MS = 5_000;
 
@@ -19,7 +19,10 @@ export interface FencedWritesContext {
   readonly store: IdentifiedStore;
   readonly request: StoreRequest;
   readonly claim: (id: RecordId) => Promise<StoredRecord>;
-  /** Reads a record without fencing its writer. Returns undefined if the store cannot do that. */
+  /**
+   * Reads a record without changing its version, to find out whether a write was applied. Returns undefined if the
+   * store cannot do that.
+   */
   readonly read: (id: RecordId) => Promise<StoredRecord | null> | undefined;
   readonly onConflict: (write: RecordWrite) => void;
 }
@@ -61,8 +64,8 @@ export async function resolveFenced(
  */
 async function faultOfStore({ clock, request, store }: FencedWritesContext, { confirms, write }: TakenWrite) {
   const original = confirms ?? write;
-  // To look for a rollback, compare the version of the write's guard if it has one. Such a write creates its record,
-  // and the store has confirmed no version of a record that was missing.
+  // Check whether the store has lost a version that it had confirmed. A write that creates its record has no such
+  // version, so use that of the shard's lock (the write's `guard`) then.
   const { collection, key, version } = original.guard ?? original;
   let { refusal } = store;
   await store.compare(request, { collection, key, version }).catch((error: unknown) => {
@@ -83,8 +86,9 @@ async function nextAttempt({ claim, read }: FencedWritesContext, taken: TakenWri
     if (write.guard !== undefined && !writer.ownsEmptyRecord) await writer.owned?.();
     return writer.ownsEmptyRecord;
   };
-  // Load an empty record again, and repeat the write if the record is still empty. An empty record may have been
-  // deleted in a cleanup, and a node that wants the shard changes the guard of a missing record.
+  // Load an empty record again, and repeat the write if the record is still empty, because the conflict can be
+  // harmless. A cleanup may have deleted the empty record. Or a node that wants the shard has changed the version of
+  // the shard's lock, on which the first write of a missing record depends.
   if (isReclaimed || confirms !== undefined || !(await isOwner())) return undefined;
   const record = await claim(id);
   if (!isEmpty(record) || !(await isOwner())) return undefined;

@@ -3,8 +3,8 @@ import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { rareWarnings, type WarnRarely } from "./rare-warnings.js";
 
 /**
- * When to passivate idle entities, as shares of the memory limit: eviction begins above `from`, and frees memory down
- * to `to`. Both are below the limit, so that loads rarely wait.
+ * When idle entities are stopped (passivated) to free memory, as shares of the memory limit: eviction begins above
+ * `from`, and goes on down to `to`. Both are below the limit, so that loads rarely wait.
  */
 const EVICT = { from: 7 / 8, to: 3 / 4 };
 /**
@@ -12,16 +12,22 @@ const EVICT = { from: 7 / 8, to: 3 / 4 };
  * the limit, new calls wait for the pending commits, for at most `holdMs` milliseconds.
  */
 const GROWTH = { share: 1 / 4, holdMs: 2_000 };
-/** The most entities that one turn of the event loop passivates to free memory. */
+/**
+ * The most idle entities that are stopped in one turn of the event loop to free memory, so that calls can run in
+ * between.
+ */
 const EVICT_AT_ONCE = 2_000;
 /**
- * So many entities can always load from the memory reserve, whatever their size, because running entities may be
- * waiting for them.
+ * So many entities can load beyond the memory limit even if their states overfill the reserve (the extra memory for
+ * such loads), because running entities may be waiting for them.
  */
 const MIN_BORROWERS = 8;
 /** The least and the most pause between two checks for free memory, while there is none. In milliseconds. */
 const POLL_MS = { least: 2, most: 100 };
-/** How long the node counts as short of memory (crowded) after a load had to wait for room, in milliseconds. */
+/**
+ * How long the node counts as short of memory (crowded) after a load had to wait for room, in milliseconds. A load that
+ * waits for longer causes a warning.
+ */
 const CROWDED_MS = 1_000;
 
 /**
@@ -31,9 +37,15 @@ export interface SizedInstance {
   readonly contents: { readonly bytes: number; readonly sectionBytes?: number };
   /** The estimated memory that the instance's contents take, in bytes. Default: `contents.bytes`. */
   readonly heapBytes?: number;
-  /** The memory that the instance takes beside its contents, in bytes. */
+  /**
+   * The memory that the instance takes beside its stored data, in bytes. It makes idle entities stop sooner, but makes
+   * no load wait.
+   */
   readonly overheadBytes?: number;
-  /** The number of the instance's outputs, such as responses, that wait for the store. */
+  /**
+   * The number of the instance's responses and other messages that wait for the store. It shows that a commit is
+   * pending.
+   */
   readonly waiting: number;
   readonly cell: { readonly handled: number; readonly isStopping: boolean; release(): void };
 }
@@ -48,16 +60,19 @@ export interface Evictable {
  * may wait.
  */
 export interface Starter {
-  /** The number of calls that wait for the actor to start. */
+  /** The number of calls that wait for the actor to start. Without any, a failed load is not repeated. */
   readonly waiting: number;
   readonly hasEnded: boolean;
-  /** The longest timeout of the calls that wait for the actor, in milliseconds. */
+  /**
+   * The longest timeout of the calls that wait for the actor, in milliseconds. It decides how long the load waits in an
+   * outage of the store.
+   */
   readonly timeoutMs?: number | undefined;
 }
 
 /**
  * Notes when a call last arrived for an actor that waits for its load, as a sequence number. If the memory is full, the
- * load with the newest call may use the reserve.
+ * load with the newest call may go ahead beyond the limit, because a running entity may be waiting for it.
  */
 export interface Demand {
   readonly starter: Starter | undefined;
@@ -73,14 +88,23 @@ export interface WaitingLoad {
 interface Entry {
   readonly entity: Evictable;
   readonly sequence: number;
-  /** Whether the entity was loaded while the memory was full, and so counts against the reserve. */
+  /**
+   * Whether the entity was loaded while the memory was full, and so counts against the reserve: the extra memory for
+   * loads that running entities may be waiting for.
+   */
   readonly isBorrower: boolean;
   /** The estimated memory of the instance in bytes, including `overhead`. */
   bytes: number;
   overhead: number;
-  /** The number of calls that the entity had handled at the last sweep. A change shows that the entity is in use. */
+  /**
+   * The number of calls that the entity had handled at the last sweep (search for idle entities). A change shows that
+   * the entity is in use.
+   */
   handled: number;
-  /** The number of the last sweep that found the entity used. Entities that were long unused are passivated sooner. */
+  /**
+   * The number of the last sweep that found the entity used. When memory is short, entities that were long unused are
+   * stopped sooner.
+   */
   usedAt: number;
 }
 
@@ -113,7 +137,7 @@ export class LiveBytes {
    */
   #hold: { readonly instances: Set<SizedInstance>; readonly until: number } | undefined;
   #overhead = 0;
-  /** The entities that the last sweep has chosen and not yet passivated. */
+  /** The idle entities that were chosen to be stopped to free memory, and are still waiting for their turn. */
   #evicting: [SizedInstance, Entry][] = [];
   #growth = 0;
   /**
@@ -137,7 +161,10 @@ export class LiveBytes {
     );
   }
 
-  /** Whether the node is short of memory: loads have had to wait for room within the last `CROWDED_MS`. */
+  /**
+   * Whether the node is short of memory: loads have had to wait for room within the last `CROWDED_MS`. Meanwhile loads
+   * do not overlap, and alarms start fewer entities at once.
+   */
   get isCrowded(): boolean {
     return this.#node.clock.now() < this.#crowdedUntil;
   }
@@ -158,7 +185,10 @@ export class LiveBytes {
     this.#measure(entry, instance);
   }
 
-  /** Measures an instance after a write. Begins to hold calls if the states have grown too far over the limit. */
+  /**
+   * Measures an instance after a write. If the states have grown too far over the memory limit, new calls begin to
+   * wait.
+   */
   written(instance: SizedInstance): void {
     const entry = this.#entries.get(instance);
     const growth = entry === undefined ? 0 : this.#measure(entry, instance);
@@ -178,7 +208,7 @@ export class LiveBytes {
 
   /**
    * Whether an instance has to wait with its next call, because states have grown too far over the memory limit. If so,
-   * the instance is noted, and its cell is released when calls may begin again.
+   * the instance is noted, so that it is resumed when calls may begin again.
    */
   holds(instance: SizedInstance): boolean {
     if (this.#hold === undefined || !this.#entries.has(instance)) return false;
@@ -192,7 +222,7 @@ export class LiveBytes {
 
   /**
    * Whether the states fill the memory limit, so that the next load has to wait in {@link admit}. If they do not, the
-   * records that are loaded next do not count against the reserve.
+   * records that are loaded next count as within the limit again, and not against the reserve beyond it.
    */
   isFull(): boolean {
     this.#isBorrowing &&= this.#contentBytes >= this.limit;
@@ -200,8 +230,8 @@ export class LiveBytes {
   }
 
   /**
-   * Makes loads wait until there is memory for them, or one of them may use the reserve. Removes and rejects the loads
-   * of actors that end meanwhile.
+   * Makes loads wait until there is memory for them, or one of them may use the reserve: the extra memory for loads
+   * that running entities may be waiting for. Removes and rejects the loads of actors that end meanwhile.
    *
    * @param waiting returns the sets of waiting loads that are not empty
    * @returns the one load that may use the reserve, which is removed from its set. Undefined if there is room for any
@@ -231,9 +261,9 @@ export class LiveBytes {
   }
 
   /**
-   * Chooses the load that may use the memory reserve: the newest one that a running entity may have caused, which is
-   * the deepest in its chain of calls. Only a call that has arrived after an entity was loaded can come from that
-   * entity. Also rejects the loads of actors that have ended.
+   * Chooses the load that may go ahead although the memory is full: the newest one that a running entity may have
+   * caused, which is the deepest in its chain of calls. Only a call that has arrived after an entity was loaded can
+   * come from that entity. Also rejects the loads of actors that have ended.
    */
   #newestCaused<Load extends WaitingLoad>(sets: readonly Set<Load>[]): Load | undefined {
     const [oldest] = this.#entries.values();
@@ -258,8 +288,8 @@ export class LiveBytes {
   }
 
   /**
-   * Whether a load may use the reserve while the memory is full. The second half of the reserve is lent slowly, so that
-   * calls from outside do not take it before the calls of running entities.
+   * Whether a load may go ahead while the memory is full, by using the reserve beyond the limit. The second half of the
+   * reserve is lent slowly, so that calls from outside do not take it before the calls of running entities.
    */
   #mayBorrow(waitedMs: number): boolean {
     const { bytes, count } = this.#borrowed;
@@ -306,8 +336,8 @@ export class LiveBytes {
       isCommitting ||= waiting > 0;
       if (cell.handled !== entry.handled) entry.usedAt = sweep;
       entry.handled = cell.handled;
-      // Passivate only entities that were unused since the last sweep, or are large. A small state that is in use would
-      // only be loaded again.
+      // Stop an idle entity only if it was unused since the last search (sweep), or is large. A small state that is in
+      // use would only be loaded again.
       const isStaleOrLarge = entry.usedAt < sweep || entry.bytes - entry.overhead > this.limit / 1_000;
       if (cell.isStopping) excess -= entry.bytes;
       else if (isStaleOrLarge && entry.entity.isIdle) idle.push([instance, entry]);
@@ -320,7 +350,7 @@ export class LiveBytes {
     }
     if (this.#hold !== undefined && (this.#contentBytes <= this.limit || !isCommitting || now >= this.#hold.until))
       this.#release();
-    // Sweep less often with many entries, because a sweep reads all of them.
+    // Search for idle entities less often if there are many entities, because each search reads all of them.
     this.#nextSweepAt = now + POLL_MS.least + this.#entries.size / 200;
     this.#sweepMs = Math.min(this.#sweepMs * 1.25, POLL_MS.most);
     this.#evict(now);

@@ -9,8 +9,8 @@ import { RequestWindow } from "./request-window.js";
 /** Number of loads in the first request of a collection, whose sizes are still unknown. Later requests adapt. */
 const FIRST_LOADS = 32;
 /**
- * The least limit on the bytes that one request loads. Timeouts shrink the limit down to this, and each successful
- * request raises it by this much again.
+ * The lowest value of the limit on the bytes that one request loads. After a timeout, requests get smaller so that they
+ * can end in time, but not below this. Each successful request raises the limit by this much again.
  */
 const LEAST_BYTES = BATCH_BYTES / 16;
 /**
@@ -40,7 +40,8 @@ interface Load<Found> extends PromiseWithResolvers<Found> {
 }
 
 /**
- * The waiting loads of one collection. Each collection has a lane of its own, so that the collections can take turns.
+ * The waiting loads of one collection, such as the records of an entity type. Each collection has a queue (lane) of its
+ * own, so that the collections can take turns.
  */
 interface Lane<Found> {
   waiting: Set<Load<Found>>;
@@ -61,7 +62,7 @@ export class LoadQueue<Found extends StoredRecord | null> {
   readonly #opening: DeadlineTimer;
   /**
    * The timer that sends the next request. Set from when the request is scheduled until it is sent, including a wait
-   * for memory.
+   * for memory, so that only one request is prepared at a time.
    */
   #loading: Timer | undefined;
   #maxBytes = BATCH_BYTES;
@@ -146,7 +147,8 @@ export class LoadQueue<Found extends StoredRecord | null> {
       if (fitting === 0) break;
       const before = batch.size;
       for (const load of lane.waiting) {
-        // Take each record only once. An instance that was given up may still wait for the same record.
+        // Put each record into only one load at a time. An instance that was given up may still wait for the same
+        // record as its replacement.
         const name = nameOf(load.id);
         if (batch.has(name) || this.#names.has(name)) continue;
         lane.waiting.delete(load);

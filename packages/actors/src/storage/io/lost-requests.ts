@@ -1,8 +1,8 @@
 import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
 
 /**
- * The least time without a response after which a request counts as late, and the store is probed. A probe gets at
- * least as long. In milliseconds.
+ * The least time without a response after which a request counts as late, and a small test request (a probe) checks
+ * whether the store responds. A probe gets at least as long. In milliseconds.
  */
 const LATE_MS = 750;
 /**
@@ -19,7 +19,10 @@ const SLOW_FOR_MS = 5_000;
 export interface OpenRequest {
   readonly sentAt: number;
   readonly lateAt: number;
-  /** Whether the request is too small for its size to explain a delay. */
+  /**
+   * Whether the request is too small for its size to explain a delay. If it is late, that is a sign that requests get
+   * lost.
+   */
   readonly isSmall: () => boolean;
   readonly onLost: () => void;
 }
@@ -43,11 +46,14 @@ export class LostRequests {
   readonly #next: DeadlineTimer;
   readonly #grace: DeadlineTimer;
   #probing: AbortController | undefined;
-  /** When the last successful probe was sent. A request that was already late then has been overtaken by the probe. */
+  /**
+   * When the last successful probe (a small test request) was sent. A request that was already late then has been
+   * overtaken by the probe, and so may be lost.
+   */
   #probedAt = -Infinity;
   /**
    * When the store was last found to leave a probe or a small request without a response. Only requests from before
-   * this time may have met an outage, and so can count as lost.
+   * this time may have met an outage, and so can count as lost and be sent again.
    */
   #silentAt = -Infinity;
   /**
@@ -120,7 +126,7 @@ export class LostRequests {
     try {
       await this.#probe(probing.signal);
     } catch {
-      // Ignore a failed probe. The late requests report their own errors.
+      // Ignore the failure of this test request. The late requests report their own errors.
       return;
     }
     if (this.#probing !== probing) return;

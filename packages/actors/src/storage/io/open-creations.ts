@@ -2,12 +2,15 @@ import { isCreation, type RecordGuard, type RecordId, type RecordWrite } from "@
 import { idOf, nameOf } from "./identity/record-names.js";
 
 /**
- * The most creating commits without a response that the node remembers. Beyond that, the oldest are fenced, so that
- * they can be forgotten.
+ * The most commits that the node remembers because they create records and have had no response. Beyond that, the node
+ * makes sure that the oldest can no longer succeed, so that it can forget them.
  */
 const MAX_OPEN = 64;
 
-/** One commit that creates records, and has had no response: the guard of each new record, by the record's name. */
+/**
+ * One commit that creates records, and has had no response, so that it may still arrive. It maps the name of each new
+ * record to its guard: the shard's lock, in the version that the write needs to succeed.
+ */
 type OpenCommit = ReadonlyMap<string, RecordGuard>;
 
 /**
@@ -23,16 +26,17 @@ export class OpenCreations {
   readonly #raise: (guards: readonly RecordId[]) => Promise<unknown>;
 
   /**
-   * Begins without open commits.
+   * Begins without any commits that wait for a response.
    *
-   * @param raise gives the records of guards new versions, which fences the commits that name the old ones
+   * @param raise gives these shard locks (guards) new versions, so that the commits that name the old versions fail
    */
   constructor(raise: (guards: readonly RecordId[]) => Promise<unknown>) {
     this.#raise = raise;
   }
 
   /**
-   * Remembers a commit that is being sent, if it creates records.
+   * Remembers a commit that is being sent, if it creates records, so that {@link fence} can stop it if it gets no
+   * response.
    *
    * @returns a function to call when the store has responded. Undefined if the writes create nothing
    */
@@ -44,8 +48,8 @@ export class OpenCreations {
   }
 
   /**
-   * Fences the earlier commits without a response that could still create these records. Returns undefined instead of a
-   * promise if there is nothing to fence.
+   * Makes sure that earlier commits without a response can no longer create these records, by changing the versions of
+   * their shards' locks. Returns undefined instead of a promise if there is nothing to fence.
    */
   fence(ids: readonly RecordId[]): Promise<void> | undefined {
     if (this.#open.size === 0 || ids.length === 0) return undefined;

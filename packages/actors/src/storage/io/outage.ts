@@ -2,12 +2,15 @@ import { type Clock, DeadlineTimer, detached, sleep } from "@rollcall/core";
 import { backoffMs, isReadOnly } from "@rollcall/core/internal";
 
 /**
- * The backoff between two probes of an unavailable store, and between two attempts of one request, in milliseconds. The
- * pauses are short, because calls wait.
+ * The backoff between two probes (test requests) of an unavailable store, and between two attempts of one request, in
+ * milliseconds. The pauses are short, because calls wait.
  */
 const pauseMs = (failures: number) => backoffMs(failures - 1, 20, LONGEST_PAUSE_MS);
 const LONGEST_PAUSE_MS = 250;
-/** Failures that are further apart belong to different outages, in milliseconds. */
+/**
+ * Failures of the store that are further apart count as different outages, in milliseconds. That matters because work
+ * gives up sooner in an outage that has lasted long.
+ */
 const APART_MS = 10_000;
 /**
  * How long loads and writes wait for an unavailable store: this `share` of their call's timeout, so that the caller
@@ -32,14 +35,17 @@ export interface Patience {
 export interface OutageContext {
   readonly clock: Clock;
   readonly stopped: AbortSignal;
-  /** Makes a small request that writes, and reports its result to the outage. */
+  /**
+   * Tests whether the store works again, with a small request that writes. It reports its result to the `Outage` by
+   * itself.
+   */
   readonly probe: () => Promise<unknown>;
 }
 
 /**
  * Lets loads and writes wait while the store is interrupted, by an election, a restart or new credentials. However many
- * of them wait, one probe at a time asks the store. In an outage that is already longer than its patience, work waits
- * only for the next probe.
+ * of them wait, one probe at a time asks the store. If the outage has already lasted longer than a load or a write may
+ * wait, that work waits only for the next probe.
  *
  * A request that exceeds the `timeoutMs` of the store counts as an interruption. If a node joins during an outage,
  * shards with running actors move to it only afterwards.
@@ -86,8 +92,8 @@ export class Outage {
   }
 
   /**
-   * Resolves when the outage is over, or at once if there is none. Unlike {@link wait}, this causes no probe of the
-   * store.
+   * Resolves when the outage is over, or at once if there is none. Unlike {@link wait}, this sends no test requests to
+   * the store.
    */
   async over(): Promise<void> {
     if (this.#current === undefined) return;
@@ -96,7 +102,7 @@ export class Outage {
   }
 
   /**
-   * Lets a load or a write wait until the store responds again, for as long as its patience lasts.
+   * Lets a load or a write wait until the store responds again, for as long as `patience` allows.
    *
    * @param failures how often the work has failed, for its backoff
    * @returns true when the work should be tried, and false when it should fail
@@ -104,12 +110,13 @@ export class Outage {
   async wait(patience: Patience, failures: number): Promise<boolean> {
     const { clock, stopped } = this.#context;
     const until = patience.since + patience.forMs;
-    // Back off for each request, because probes can succeed while one request keeps failing.
+    // Back off for each request that has failed repeatedly, because the store can work in general while one request
+    // keeps failing.
     if (failures > 1) await sleep(clock, Math.max(0, Math.min(pauseMs(failures), until - clock.now())), stopped);
     if (stopped.aborted || clock.now() >= until || !patience.isWanted()) return false;
     if (this.#current === undefined) return true;
-    // If the store has been read-only for longer than the work may wait, and has just refused a write, fail without a
-    // probe. Each write that waited for a probe would hold up the reads of its key.
+    // If the store has been read-only for longer than the work may wait, and has just refused a write, fail without
+    // testing the store again. Each write that waited for such a test would hold up the reads of its key.
     const { error, lastAt, since } = this.#current;
     if (isReadOnly(error) && clock.now() >= since + patience.forMs && clock.now() < lastAt + LONGEST_PAUSE_MS)
       return false;

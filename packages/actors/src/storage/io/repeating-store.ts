@@ -5,8 +5,9 @@ import { isInternal } from "./identity/record-names.js";
 import { LostRequests } from "./lost-requests.js";
 
 /**
- * How long to wait for the response to the first attempt of a commit, after the second attempt was fenced. The first
- * attempt may be what has fenced it. In milliseconds.
+ * For a commit that was sent twice: how long to wait for the response to the first attempt, after the second has met a
+ * version conflict (was fenced). The first attempt may have been applied, and so have caused the conflict. In
+ * milliseconds.
  */
 const FIRST_RESPONSE_MS = 500;
 
@@ -99,8 +100,8 @@ function joinReads<Result>(first: Promise<Result>, second: Promise<Result>): Pro
 }
 
 /**
- * Makes one result from the two attempts of a fencing load. Prefers the second attempt, because it makes the versions
- * that the first one has returned invalid.
+ * Makes one result from the two attempts of a fencing load (a load that raises the versions of its records). Prefers
+ * the second attempt, because it makes the versions that the first one has returned invalid.
  */
 function joinClaims<Result>(first: Promise<Result>, second: Promise<Result>): Promise<Result> {
   return Promise.race([first.then(() => second), second.catch(() => first)]);

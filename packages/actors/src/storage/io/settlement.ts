@@ -2,8 +2,9 @@ import type { RecordWrite, StoredRecord } from "@rollcall/core/store";
 import type { TakenWrite, Writer } from "./writer.js";
 
 /**
- * Finds out whether a write with an unknown outcome was applied, after its repetition was fenced. The first attempt may
- * be what has fenced it: the record then has the next version, and the content of the write.
+ * Finds out whether a write with an unknown outcome was applied, after its repetition has met a version conflict (was
+ * fenced). The first attempt may have caused that conflict: the record then has the next version, and the content of
+ * the write.
  *
  * A write that is visible need not be durable: the database may still wait for its replicas. So an empty write follows,
  * and only its response confirms both. That write also fences another instance that has got the same version.

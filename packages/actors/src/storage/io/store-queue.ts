@@ -32,10 +32,14 @@ import type { Writer } from "./writer.js";
  */
 const LARGE_COST = 128 * 1024;
 /**
- * The most listings of keys that {@link StoreQueue.has} has in flight. It lists keys only if the store lacks `read`.
+ * The most requests that {@link StoreQueue.has} has in flight if the store lacks `read`. Each check then needs a
+ * request of its own, which lists keys. Further checks wait for their turn.
  */
 const LISTINGS = 8;
-/** The least time between two checks of the store's identity by {@link StoreQueue.verify}, in milliseconds. */
+/**
+ * The least time between two checks by {@link StoreQueue.verify} that the store is still the same database, in
+ * milliseconds.
+ */
 const VERIFY_EVERY_MS = 500;
 
 /**
@@ -54,9 +58,14 @@ const VERIFY_EVERY_MS = 500;
  * - No record is loaded from another database than the one that the node uses (`IdentifiedStore`).
  */
 export class StoreQueue {
-  /** Number of responses and messages that wait for a commit. */
+  /**
+   * The number of responses and messages that wait for a commit. If there are too many, actors refuse further calls.
+   */
   waiting = 0;
-  /** Describes the error of the last failed request to the store. Undefined again when a request succeeds. */
+  /**
+   * Describes the error of the last failed request to the store. Undefined again when a request succeeds. If the store
+   * was read-only, that has to be a write.
+   */
   problem: string | undefined;
   /** @internal Whether the error in {@link problem} needs a person to mend it, as a missing table does. */
   isMisconfigured = false;
@@ -73,7 +82,10 @@ export class StoreQueue {
   lastAlarmPage: Promise<unknown> | undefined;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
-  /** @internal Pages of lists have queues of their own, so that no load and no write of an actor waits behind them. */
+  /**
+   * @internal The queues for the pages of stored lists (the records that hold their entries). They are separate, so
+   * that no load and no write of an actor waits behind them.
+   */
   readonly pages: { readonly claims: LoadQueue<StoredRecord>; readonly commits: CommitQueue };
   readonly #totals = { loads: 0, commits: 0, writes: 0, bytes: 0, commitMs: 0, failures: 0 };
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "settings">;
@@ -85,8 +97,9 @@ export class StoreQueue {
   readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
   readonly #outage: Outage;
   /**
-   * Keeps a commit without a response from creating its records later, by a fencing load of their guards (the locks of
-   * their shards). In that load each guard stands in as its own guard, so that a missing one is not created.
+   * Keeps a commit without a response from creating its records later. Such a commit depends on the versions of its
+   * shards' locks (guards), so a load raises these versions. In that load each lock stands in as its own guard, so that
+   * a missing one is not created.
    */
   readonly #creations = new OpenCreations((guards) =>
     this.store.claim(guards, { ...this.#request, guardOf: (id) => id }),
@@ -157,7 +170,8 @@ export class StoreQueue {
   }
 
   /**
-   * Loads a record, and fences its earlier writers. The load shares a request with other loads.
+   * Loads a record and raises its version, so that the writes of its earlier owners fail (they are fenced). The load
+   * shares a request with other loads.
    *
    * @param guard the lock of the record's shard. With it, a missing record may stay missing until its first write
    */
@@ -165,18 +179,21 @@ export class StoreQueue {
     return this.#claims.load(id, starter, guard);
   }
 
-  /** Reads a record without fencing its writer. Undefined if the store cannot do that. */
+  /**
+   * Reads a record without changing its version, so that its actor can go on writing. Undefined if the store cannot do
+   * that.
+   */
   read(id: RecordId): Promise<StoredRecord | null> | undefined {
     return this.#reads?.load(id);
   }
 
   /**
    * @internal
-   * Reads a record again, in a version that the store has confirmed to this node. The content of a version never
-   * changes, so any server may respond, even a replica.
+   * Reads a record again, in a version that the store has confirmed to this node, so that an actor can restart while
+   * the store takes no writes. The content of a version never changes, so any server may respond, even a replica.
    *
-   * @returns undefined if the read fails, or finds another version. The fencing load that has to follow reports any
-   *   error
+   * @returns undefined if the read fails, or finds another version. The caller then has to use {@link claim}, which
+   *   reports any error
    */
   async reread(id: RecordId, version: number): Promise<StoredRecord | undefined> {
     const record = await this.#rereads?.load(id).catch(() => undefined);
@@ -207,7 +224,9 @@ export class StoreQueue {
     this.waiting += outputs;
   }
 
-  /** @internal Counts one refusal of this kind, for `explain()`. */
+  /**
+   * @internal Counts an operation that was refused for this reason, such as a write that is too large, for `explain()`.
+   */
   countRefusal(kind: keyof StoreQueue["refusals"]): void {
     this.refusals[kind]++;
   }
@@ -221,7 +240,8 @@ export class StoreQueue {
 
   /**
    * @internal
-   * Repeats work that an interruption of the store has failed, for as long as a call waits for it.
+   * Runs work on the store, and repeats it if an interruption of the store makes it fail. Gives up shortly before a
+   * call would time out, or when no call waits for the `starter` any more.
    */
   async patiently<Result>(work: () => Promise<Result>, starter?: Starter): Promise<Result> {
     const since = this.#node.clock.now();
@@ -257,8 +277,8 @@ export class StoreQueue {
   }
 
   /**
-   * Makes one request to the store, outside the queues. Notes from its outcome whether the store works: counts and logs
-   * a failure, and begins or ends an outage.
+   * Makes one request to the store at once, without batching it. Notes from its outcome whether the store works: counts
+   * and logs a failure, and begins or ends an outage, during which other work waits.
    */
   async ask<Result>(request: (store: Store, request: StoreRequest) => Promise<Result>): Promise<Result> {
     const { clock, logger } = this.#node;
@@ -322,8 +342,8 @@ export class StoreQueue {
 
   readonly #judge: Judge = async (err, entries, idOf, begunAt) => {
     const works = () => {
-      // After a timeout, go by the latest successful request, such as a renewal of the tenure. A probe would make
-      // callers wait for a second timeout.
+      // After a timeout, take the store to work if another request has succeeded recently, such as a renewal of this
+      // node's lease. A test request would make callers wait for a second timeout.
       if (isTimeout(err)) return this.#workedAt > (begunAt + this.#node.clock.now()) / 2;
       return this.store.claim([], this.#request).then(
         () => true,

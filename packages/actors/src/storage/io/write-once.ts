@@ -5,7 +5,9 @@ export interface SingleWrite {
   readonly write: RecordWrite;
   /** Makes the error for a write that was not confirmed. */
   readonly failure: (why: string, cause: unknown) => unknown;
-  /** Set if the record has several writers. A fenced write is no fault then, and `writeOnce` resolves with false. */
+  /**
+   * Set if the record has several writers. A version conflict is no fault then, and `writeOnce` resolves with false.
+   */
   readonly expectsConflicts?: boolean;
   /** Receives the version that the record has after the write. */
   readonly onVersion?: (version: number) => void;
@@ -14,8 +16,8 @@ export interface SingleWrite {
 }
 
 /**
- * Commits a write that belongs to no instance, together with the writes of instances: a repair, a list of workers, or
- * the record of a job.
+ * Commits a single write that is not the state of a running actor, such as a repair, the page of a list, or the record
+ * of a job. It goes through a commit queue, and so can share a commit with other writes.
  *
  * @returns false after an expected conflict
  */

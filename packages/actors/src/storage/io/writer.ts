@@ -1,12 +1,15 @@
 import { describeThrown } from "@rollcall/core";
 import type { RecordWrite } from "@rollcall/core/store";
 
-/** What writing one alarm costs the database, in bytes of a state that cost as much. An alarm is a row with indexes. */
+/**
+ * What writing one alarm costs the database, in bytes of a state that cost as much. It counts towards the size limit of
+ * a commit, because an alarm is a row with indexes.
+ */
 const ALARM_BYTES = 2_048;
 
 /**
- * An instance, a job or a repair that has something to write. The commit queue asks it for its write when a commit
- * begins, and tells it the outcome.
+ * A running actor, a job or another source that has something to write. The commit queue asks it for its write when a
+ * commit begins, and tells it the outcome.
  */
 export interface Writer {
   /**
@@ -31,24 +34,28 @@ export interface Writer {
    * several writers sets it. Such a writer repeats its failed writes by itself.
    */
   fenced?(): void;
-  /** @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. */
+  /**
+   * @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. In a
+   * read-only phase of the store, such a writer waits through that write, and not a second time.
+   */
   readonly isWriting?: boolean;
   /** @internal Tells the writer that its write has to wait, because the store is read-only at present. */
   refused?(): void;
   /**
    * @internal
    * Tells the writer, just before `notWritten`, that its record is certainly still as the last confirmed write has left
-   * it.
+   * it. The actor can then restart from that record, even while the store takes no writes.
    */
   unchanged?(): void;
   /**
-   * Whether the writer's record has neither a state nor alarms, and no other node can have loaded it. A fenced write
-   * may then be repeated after a new load.
+   * Whether the writer's record has neither a state nor alarms, and no other node can have loaded it. A write that
+   * meets a version conflict may then be repeated after a new load, because it overwrites nothing.
    */
   readonly ownsEmptyRecord?: boolean;
   /**
    * @internal
-   * Resolves when the writer's permit is valid, so that {@link ownsEmptyRecord} can be true again after a late renewal.
+   * Resolves when the writer may be sure again that this node owns its key. After a late renewal of the node's lease,
+   * the queue waits for this before it relies on {@link ownsEmptyRecord}.
    */
   owned?(): Promise<void>;
   /** An estimate of what the next write will cost (see {@link costOf}). Large writes go into a queue of their own. */
@@ -80,21 +87,26 @@ export interface TakenWrite {
   readonly cost: number;
   /**
    * Set after a failed attempt that the store may have applied all the same: the error of that attempt, when the first
-   * attempt began, and the number of failures.
+   * attempt began, and the number of failures. Such a write must not be reported as not stored.
    */
   readonly unknown?: { readonly error: unknown; readonly since: number; readonly failures: number };
   /**
-   * Set while another transaction keeps the record locked, or the store takes no writes: when the first attempt began,
-   * and the number of attempts.
+   * Set once an attempt has found the record locked by another transaction, or the store read-only: when the first
+   * attempt began, and the number of attempts. They decide the backoff, and when the write is given up.
    */
   readonly locked?: { readonly since: number; readonly failures: number };
   /** Set if `write` is an empty write that only makes an earlier one durable: that earlier write. See `settle`. */
   readonly confirms?: RecordWrite | undefined;
-  /** Whether the write was fenced once, and its empty record was loaded again to repeat it. That is done only once. */
+  /**
+   * Whether the write has met a version conflict, and its empty record was loaded again to repeat it. That is done only
+   * once.
+   */
   readonly isReclaimed?: boolean;
 }
 
-/** The work that a write makes for the database, in bytes of a state. */
+/**
+ * Estimates the work that a write makes for the database, in bytes of a state. It is used to limit the size of commits.
+ */
 export const costOf = (bytes: number, alarms: number): number => bytes + alarms * ALARM_BYTES;
 
 export function takeWrite(writer: Writer): TakenWrite | undefined {

@@ -1,12 +1,13 @@
 /**
- * The most bytes that a node spends on cached buckets of receipt indexes. The buckets are outside the heap. The size is
- * enough for the most receipts that one actor can have.
+ * The most bytes that a node spends on caching the indexes that find the receipts (stored outcomes) of calls with an
+ * idempotency key. The cached parts, called buckets, are outside the heap. The size is enough for the most receipts
+ * that one actor can have.
  */
 const MAX_BYTES = 40_000_000;
 
 /**
- * The buckets of one actor's index of receipts that are in memory, or the Bloom filters of those buckets. By the
- * position of the bucket in its list.
+ * The cached parts (buckets) of the index with which one actor looks up idempotency keys, or the Bloom filters of those
+ * buckets. By the position of the bucket in its list.
  */
 export type Buckets = Map<number, DataView>;
 
@@ -18,8 +19,9 @@ declare module "../../kernel/index.js" {
 }
 
 /**
- * Limits the memory that the buckets of all receipt indexes on one node take, by evicting the oldest bucket. An evicted
- * bucket can be loaded from the store again, so buckets never displace an entity from memory.
+ * Caches parts (buckets) of the indexes with which actors look up idempotency keys. It limits their memory on one node
+ * by evicting the oldest bucket. An evicted bucket can be loaded from the store again, so buckets never displace an
+ * entity from memory.
  */
 export class BucketCache {
   readonly #holders = new Map<DataView, readonly [Buckets, number]>();

@@ -1,16 +1,20 @@
 /**
- * A Bloom filter with one hash, over the fingerprints of idempotency keys. For about seven of eight new keys, it shows
- * that the key has no receipt, which saves the search in each run of the index.
+ * A Bloom filter with one hash, over the fingerprints (short hashes) of idempotency keys. For about seven of eight new
+ * keys, it shows that the key was not used before, which saves the search in the index.
  */
 import { ENTRY_BYTES, type Run } from "./fingerprints.js";
 
-/** The bits of a Bloom filter. A filter has at least one byte for each fingerprint that it contains. */
+/**
+ * The bits of a Bloom filter, which shows quickly that an idempotency key is new. A filter has at least one byte for
+ * each key that it contains.
+ */
 export type Filter = DataView;
 
 const bitOf = (fingerprint: number, bytes: number) => Math.floor((fingerprint / 2 ** 32 + 0.5) * 8 * bytes);
 
 /**
- * Builds a Bloom filter that contains all fingerprints of the given runs.
+ * Builds a Bloom filter that contains all fingerprints (hashes of idempotency keys) in the given runs (sorted pieces of
+ * the index), so that most new keys need no search in them.
  *
  * @param room how many further fingerprints the filter has room for
  */

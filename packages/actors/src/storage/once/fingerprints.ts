@@ -1,11 +1,12 @@
 /**
  * The binary form of the index of receipts, which maps the fingerprint of an idempotency key (a short hash) to the
- * position of its receipt. See docs/reference/stored-form.md.
+ * position of its receipt (the stored outcome of its call). See docs/reference/stored-form.md.
  */
 
 /**
- * A sorted piece of the index of receipts. Each entry has four bytes for the fingerprint of an idempotency key, and two
- * bytes for the position of its receipt modulo 65,536. The fingerprints are in ascending order.
+ * A sorted piece of the index that finds the receipts (stored outcomes) of calls. Each entry has four bytes for the
+ * fingerprint (a short hash) of an idempotency key, and two bytes for the position of its receipt modulo 65,536. The
+ * fingerprints are in ascending order.
  */
 export type Run = DataView;
 
@@ -25,7 +26,8 @@ export function fingerprintOf(key: string): number {
 }
 
 /**
- * Builds a sorted run of the index from the fingerprints of consecutive receipts.
+ * Builds a sorted piece (run) of the index from the hashed idempotency keys of consecutive receipts, so that `search`
+ * can find them quickly.
  *
  * @param from the position of the receipt that has the first fingerprint
  */
@@ -34,13 +36,17 @@ export function runOf(fingerprints: readonly number[], from: number): Run {
 }
 
 /**
- * Returns the number of the bucket that a fingerprint belongs to, from its lowest bits.
+ * Returns the number of the bucket (a part of the index) in which to store or look up the hash of an idempotency key,
+ * from its lowest bits.
  *
  * @param buckets the number of buckets, a power of two
  */
 export const bucketOf = (fingerprint: number, buckets: number): number => fingerprint & (buckets - 1);
 
-/** Splits the entries of several runs into buckets by their fingerprints. Returns one sorted run for each bucket. */
+/**
+ * Splits the entries of several pieces (runs) of the index into buckets by their fingerprints, so that a lookup has to
+ * load only one bucket. Returns one sorted run for each bucket.
+ */
 export function partition(runs: Iterable<Run>, buckets: number): Run[] {
   const parts = Array.from({ length: buckets }, (): number[] => []);
   for (const run of runs) {
@@ -51,7 +57,8 @@ export function partition(runs: Iterable<Run>, buckets: number): Run[] {
 }
 
 /**
- * Searches a run for a fingerprint, and adds the positions of the matching receipts to `found`.
+ * Searches a sorted piece (run) of the index for the hash of an idempotency key, and adds the positions of the matching
+ * receipts to `found`.
  *
  * @param base the position in the list of receipts that the offset 0 stands for
  */
@@ -70,7 +77,10 @@ export function search(run: Run, fingerprint: number, base: number, found: numbe
 export const formatRun = ({ buffer, byteLength, byteOffset }: Run): string =>
   Buffer.from(buffer, byteOffset, byteLength).toString("base64");
 
-/** Decodes a run of the index from the Base64 string in which it is stored. Undefined if the string is damaged. */
+/**
+ * Decodes a sorted piece (run) of the index of idempotency keys from the Base64 string in which it is stored. Undefined
+ * if the string is damaged.
+ */
 export function parseRun(entry: unknown): Run | undefined {
   if (typeof entry !== "string") return undefined;
   const run = Buffer.from(entry, "base64");

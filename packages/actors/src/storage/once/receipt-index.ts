@@ -11,9 +11,15 @@ import { type Filter, filterOf, include, mayHave } from "./fingerprint-filter.js
 import { bucketOf, fingerprintOf, formatRun, parseRun, partition, type Run, runOf, search } from "./fingerprints.js";
 import { BUCKETS, firstBucketOf, indexNames, RUN, SEGMENT } from "./index-lists.js";
 
-/** The bytes of memory that the index is assumed to take for each receipt of the present segment. */
+/**
+ * The bytes of memory that the index is assumed to take for each recent receipt, which it keeps in memory. They count
+ * towards the node's memory limit.
+ */
 const RECEIPT_BYTES = 9;
-/** The number of fingerprints from which a lookup asks a Bloom filter first. Fewer are searched just as fast. */
+/**
+ * The number of indexed idempotency keys from which a lookup asks a Bloom filter first. Fewer are searched just as
+ * fast.
+ */
 const FILTERED_FROM = 64;
 
 export interface IndexRules extends ListRules {
@@ -23,15 +29,17 @@ export interface IndexRules extends ListRules {
 interface EarlierSegments {
   readonly buckets: Buckets;
   /**
-   * Bloom filters that spare most new keys the search in earlier segments. Each filter covers the buckets with the same
-   * number in all segments, and is kept under the position of the last of those buckets.
+   * Bloom filters that spare most new idempotency keys the search in the older parts (segments) of the index. Each
+   * filter covers the buckets with the same number in all segments, and is kept under the position of the last of those
+   * buckets.
    */
   readonly filters: Buckets;
   readonly loads: Map<number, Promise<Run | undefined>>;
 }
 
 /**
- * Finds the positions of the receipts that may belong to an idempotency key, without loading all receipts.
+ * Finds the positions of the receipts (stored outcomes of calls) that may belong to an idempotency key, without loading
+ * all receipts.
  *
  * The index has a *fingerprint* (a short hash) of each key. The fingerprints of 1,024 consecutive receipts are stored
  * as a sorted *run*. When a *segment* of 64 runs is complete, it is sorted into *buckets* by fingerprint. An instance
@@ -42,14 +50,20 @@ export class ReceiptIndex {
   readonly #rules: IndexRules;
   readonly #sections: Sections;
   readonly #names: ReturnType<typeof indexNames>;
-  /** The fingerprints of the newest receipts, which do not fill a run yet. In the order of the receipts. */
+  /**
+   * The hashed idempotency keys of the newest receipts, in the order of the receipts. When there are `RUN` of them,
+   * they are sorted and stored as a piece of the index.
+   */
   #newest: number[] = [];
-  /** The position of the receipt that has the first fingerprint in `#newest`. */
+  /**
+   * The position in the list of receipts at which `#newest` begins. It turns an index into `#newest` into a receipt's
+   * position.
+   */
   #from = 0;
   #runs: Run[] = [];
   /**
-   * A Bloom filter over the runs and the newest fingerprints, which spares most new keys the search. Undefined until a
-   * lookup needs it, and again when it is full, so that a larger one is built.
+   * A Bloom filter over the recent idempotency keys (`#runs` and `#newest`), which spares most new keys the search.
+   * Undefined until a lookup needs it, and again when it is full, so that a larger one is built.
    */
   #filter: Filter | undefined;
   #earlier: EarlierSegments | undefined;
@@ -63,14 +77,16 @@ export class ReceiptIndex {
   }
 
   /**
-   * Loads the runs of the present segment, and indexes the receipts that follow the last run, including those that an
-   * older node has stored without an index. The receipts must not change meanwhile.
+   * Prepares the index for lookups: loads its recent pieces (the runs of the present segment), and indexes the receipts
+   * that no stored piece covers yet, including those that an older node has stored without an index. The receipts must
+   * not change meanwhile.
    */
   async load(): Promise<void> {
     const [sections, { pages }, { runs }] = [this.#sections, this.#rules, this.#names];
     const from = Math.max(headOf(sections, runs).end * RUN, headOf(sections, RECEIPTS).start);
     this.#from = from - (from % RUN);
-    // Fill the places of expired receipts with zeros, because a run always begins at a multiple of `RUN`.
+    // Fill the places of expired receipts with zeros, because a piece (run) of the index always begins at a multiple of
+    // `RUN`.
     this.#newest = Array.from({ length: from % RUN }, () => 0);
     for await (const page of readOwn(pages, sections, runs, 0, Infinity)) {
       for (const [at, entry] of page.entries.entries()) this.#runs.push(this.#parse(runs, page.from + at, entry));
@@ -80,7 +96,10 @@ export class ReceiptIndex {
     }
   }
 
-  /** Adds the key of a newly appended receipt to the index, and stores a run when one is complete. */
+  /**
+   * Adds the idempotency key of a new receipt to the index, so that a repeated call finds the receipt. Stores a piece
+   * (run) of the index when enough keys have gathered.
+   */
   add(key: string): void {
     const fingerprint = fingerprintOf(key);
     if (this.#filter !== undefined && this.#count < this.#filter.byteLength) include(this.#filter, fingerprint);
@@ -91,7 +110,8 @@ export class ReceiptIndex {
 
   /**
    * Returns the positions at which a key may have receipts, in any order. They include all receipts of the key, and
-   * rarely receipts of other keys or expired ones. The result is a promise only if buckets have to be loaded.
+   * rarely receipts of other keys or expired ones. The result is a promise only if older parts of the index have to be
+   * loaded.
    */
   candidates(key: string): number[] | Promise<number[]> {
     const [fingerprint, newest] = [fingerprintOf(key), this.#newest];
@@ -105,14 +125,20 @@ export class ReceiptIndex {
     return this.#from < SEGMENT ? found : this.#searchEarlier(fingerprint, found);
   }
 
-  /** Frees the memory of the cached buckets and filters that cover only receipts before a position. */
+  /**
+   * Frees the cached parts of the index that cover only receipts before a position, because these have expired or the
+   * actor stops.
+   */
   releaseBefore(position: number): void {
     if (this.#earlier === undefined) return;
     for (const each of [this.#earlier.buckets, this.#earlier.filters])
       this.#rules.buckets.removeBefore(each, firstBucketOf(position));
   }
 
-  /** The number of fingerprints that are not sorted into buckets yet: those in the runs, and the newest ones. */
+  /**
+   * The number of recent idempotency keys that the index keeps in memory, in `#runs` and `#newest`. It decides the size
+   * of the Bloom filter, and the estimate of the memory.
+   */
   get #count(): number {
     return this.#runs.length * RUN + this.#newest.length;
   }
@@ -165,14 +191,20 @@ export class ReceiptIndex {
     this.#sections.wakeBy(wallTime(this.#rules.clock) + SWEEP_MS);
   }
 
-  /** Appends a run or a bucket to its list as a page of its own, so that a reader finds it with one request. */
+  /**
+   * Appends a piece of the index (a run or a bucket) to its stored list as a page (a record) of its own, so that a
+   * reader finds it with one request.
+   */
   #append(name: string, position: number, run: Run): void {
     const entry = sized(formatRun(run));
     const list = this.#sections.lists.now.get(name) ?? emptyList(this.#rules.newId(), position);
     this.#sections.lists.amend(name, () => closed(appended(list, entry, 1)), entry.bytes);
   }
 
-  /** Loads a bucket of an earlier segment into the cache. Undefined if its receipts have expired meanwhile. */
+  /**
+   * Loads an older part of the index (a bucket of an earlier segment) into the cache, for a lookup that needs it.
+   * Undefined if its receipts have expired meanwhile.
+   */
   #loadBucket(position: number): Promise<Run | undefined> {
     const { buckets, loads } = this.#useEarlier();
     const read = async () => {

@@ -12,7 +12,10 @@ import { type IndexRules, ReceiptIndex } from "./receipt-index.js";
 import { KeyedMutex, runOnce } from "./run-once.js";
 import { interrupted, reviveError, storeError } from "./stored-errors.js";
 
-/** The most receipts of idempotency keys that one actor can have. It bounds the pages that one lookup can need. */
+/**
+ * The most receipts (stored outcomes of calls with an idempotency key) that one actor can have. It bounds how much of
+ * the index one lookup may have to load.
+ */
 export const MAX_RECEIPTS = 5_000_000;
 /**
  * The largest result or error that is stored inside its receipt, in bytes. Larger outcomes go to a list of their own,
@@ -65,11 +68,14 @@ export class Receipts {
   readonly #sections: Sections;
   readonly #onAppended: () => void;
   readonly #turns = new KeyedMutex();
-  /** Finds the receipts of an idempotency key. Undefined while there are no receipts, and until a call needs it. */
+  /**
+   * Finds the receipts of an idempotency key. Undefined while there are no receipts, and until a call with such a key
+   * needs it.
+   */
   #index: ReceiptIndex | undefined;
   /**
-   * The name of the period (a group of receipts that expire together) that got the last receipt. That period may have
-   * expired since.
+   * The name of the period (a group of receipts that expire together) that got the last receipt. The next receipt joins
+   * it if it is still recent. It may have expired since.
    */
   #latestPeriod: string | undefined;
   #lastLookup: Promise<void> | undefined;
@@ -82,7 +88,7 @@ export class Receipts {
     this.#onAppended = onAppended;
   }
 
-  /** When the oldest receipts expire, in milliseconds since 1970. */
+  /** When the oldest receipts expire and have to be removed, in milliseconds since 1970. Infinite if there are none. */
   get nextExpiry(): number {
     const [first] = this.#sections.periods.now.values();
     return first === undefined ? Infinity : this.#expiryOf(first);
@@ -144,7 +150,7 @@ export class Receipts {
 
   /**
    * Lets lookups of receipts end in the order in which they began. In a reentrant actor, a later call would otherwise
-   * overtake a call whose lookup waits for a page.
+   * overtake a call whose lookup waits for the store.
    */
   #inOrder(lookup: Promise<Receipt | undefined>): Promise<Receipt | undefined> {
     const ordered = Promise.allSettled([this.#lastLookup, lookup]).then(() => lookup);
@@ -171,8 +177,8 @@ export class Receipts {
         return result;
       },
       threw: (error) => {
-        // Store the error only after an early commit. Otherwise the call has left no trace, like a transaction that was
-        // rolled back, and can be tried again.
+        // Store the error for repeated calls only if the method has committed early, while it was still running.
+        // Otherwise the call has left no trace, like a transaction that was rolled back, and can be tried again.
         if (turn.hasCommitted) this.#store(keyed, "error", sized(storeError(rules, error)));
         throw error;
       },
@@ -258,8 +264,8 @@ export class Receipts {
   }
 
   /**
-   * When the receipts of a period expire, in milliseconds since 1970. The time stays the same while the period gets
-   * more receipts, so that the stored alarm does not change with each call.
+   * When a group of receipts (a period) expires, in milliseconds since 1970. The time stays the same while the period
+   * gets more receipts, so that the stored alarm does not change with each call.
    */
   #expiryOf({ lastAt, since }: Period): number {
     const { receiptLifetimeMs } = this.#rules;

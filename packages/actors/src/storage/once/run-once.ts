@@ -1,8 +1,9 @@
 import type { Turn } from "../gate/turn.js";
 
 /**
- * The callbacks through which `runOnce` has the fate of a method noted in the record, as a receipt or in the cursor of
- * a send. Each note is in the same commit as the writes that it tells of.
+ * The callbacks with which `runOnce` stores how far a method has got, so that a repetition does not run it again. They
+ * write a receipt for a call with an idempotency key, or the receiver's progress for a `storage.send()`. Each note is
+ * in the same commit as the writes that it tells of.
  */
 export interface Outcomes {
   /**
@@ -12,7 +13,7 @@ export interface Outcomes {
    */
   committing(hasWritten: boolean): void;
   /**
-   * Called when the method has returned, to note its success.
+   * Called when the method has returned, to store its success in the same commit as its last writes.
    *
    * @returns the response for the caller
    * @throws to fail the method, but only before it has noted anything
@@ -59,7 +60,7 @@ export function runOnce(turn: Turn, run: () => unknown, outcomes: Outcomes): unk
 
 /**
  * Runs functions with the same key one after the other. In a reentrant actor, this keeps calls with the same
- * idempotency key, or sends of the same channel, from overlapping.
+ * idempotency key, or sends that have to be handled in order, from overlapping.
  */
 export class KeyedMutex {
   readonly #last = new Map<string, Promise<void>>();

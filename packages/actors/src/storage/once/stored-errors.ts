@@ -1,4 +1,7 @@
-/** Stores the errors of receipts and of rejected sends in a record, in the form that they have on the wire. */
+/**
+ * Stores the errors of calls with an idempotency key, and of rejected sends, so that they can be reported again later.
+ * They keep the form that they have on the wire.
+ */
 import {
   type ActorErrorCode,
   Refusal,
@@ -38,8 +41,8 @@ export function reviveError(rules: SharedRules, actor: string, stored: Stored): 
 }
 
 /**
- * Creates the error for a method that has committed early and has never ended, as after a crash. It stands for the
- * outcome of the method from the first early commit until the method's end.
+ * Creates the error for a method that has committed while it was still running (an early commit) and has never ended,
+ * as after a crash. It stands for the outcome of the method from the first early commit until the method's end.
  */
 export function interrupted(actor: string, method: string): Refusal {
   const what = `${method} of ${titleOf(actor)} was interrupted after it had committed early, so it does not run again`;

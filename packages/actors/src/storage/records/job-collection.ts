@@ -1,7 +1,7 @@
 /**
  * The name of the entity type whose records share a collection with those of scheduled jobs, because released nodes
  * store them that way. If a job and an entity (the two *sharers*) want the same key, the later one gets that key with a
- * prefix, which no other stored key has.
+ * prefix, which no other stored key has, so that they do not overwrite each other.
  */
 import type { KeysQuery, RecordId, StoredRecord } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
@@ -58,7 +58,9 @@ export async function claimShared(
   return await claimShared(id, fallbackIdOf(id, sharer), sharer, claim);
 }
 
-/** Lists the keys of the entities, without those of jobs. */
+/**
+ * Lists the keys of the entities in the collection that they share with scheduled jobs, without the keys of the jobs.
+ */
 export async function entityKeys(queue: StoreQueue, { collection, from, limit }: KeysQuery): Promise<string[]> {
   const found: string[] = [];
   for (let first = from, skipped = 0; ; skipped = 1) {
@@ -70,14 +72,14 @@ export async function entityKeys(queue: StoreQueue, { collection, from, limit }:
   }
 }
 
-/** Whether an entity with this key is stored. */
+/** Whether an entity with this key is stored. The record of a scheduled job with the same key does not count. */
 export async function hasEntity(queue: StoreQueue, id: RecordId): Promise<boolean> {
   return !/^\uffff[23]/.test(id.key) && (await queue.has(await recordIdFor(queue, id, "entity")));
 }
 
 /**
  * Reads whether the record with this id belongs to an entity or a job. Undefined if it is missing, empty or damaged, or
- * if the store has only fencing loads, which would fence the record's owner.
+ * if the store lacks `read`: a load would raise the record's version, and make the next write of its actor or job fail.
  */
 async function sharerAt(queue: StoreQueue, id: RecordId): Promise<Sharer | undefined> {
   const record = await queue.read(id);

@@ -4,8 +4,8 @@ import type { ActorServices } from "../../kernel/index.js";
 import { offersKey } from "../session/identity/store-offers.js";
 
 /**
- * Matches the names of the collections that hold entities, workers or singletons. The other collections hold jobs,
- * pages, locks and identities.
+ * Matches the names of the collections that hold entities, workers or singletons. Only these are checked for a renamed
+ * type. The other collections hold jobs, the pages of lists, locks and identities.
  */
 const TYPE = /^(?!job$)(?:workers\/|singleton\/)?[^/~$]+$/;
 
@@ -18,7 +18,10 @@ export class RenamedTypes {
   readonly #store: Store;
   readonly #signal: AbortSignal;
   readonly #hosted = new Set<string>();
-  /** The types that had records when this node began to use the store. Empty until the node knows their hosts. */
+  /**
+   * The types that had records when this node began to use the store. A hosted type that is not among them is new, and
+   * may be a renamed one. Empty until the node knows their hosts, and for good if this node hosted all of them then.
+   */
   #stored: readonly string[] = [];
   #hasWarned = false;
 
@@ -32,7 +35,8 @@ export class RenamedTypes {
   /** Notes that this node hosts a type. @param type the name of its collection, without the system's prefix */
   add(type: string): void {
     this.#hosted.add(type);
-    // Review in a microtask, because the program may host the other type in its next line.
+    // Look for a renamed type only in a microtask, because the program's next line may host the type that seems left
+    // behind.
     if (this.#stored.length > 0) this.#attempt(() => Promise.resolve().then(() => this.#review()));
   }
 
@@ -46,8 +50,8 @@ export class RenamedTypes {
     if (others.length === 0) return;
     await this.#services.caughtUp();
     this.#stored = stored;
-    // Review again when the hosts change. In a rolling restart, the old name has hosts until the last old node has
-    // left.
+    // Look for a renamed type again when the hosts change. In a rolling restart, the old name has hosts until the last
+    // old node has left.
     for (const type of others) this.#services.onAdvertised(offersKey(type), () => this.#attempt(() => this.#review()));
     await this.#review();
   }

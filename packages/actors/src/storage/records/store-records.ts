@@ -16,7 +16,8 @@ export class StoreRecords implements TypeRecords {
   /** Whether scheduled jobs have their records in the same collection. */
   readonly #isShared: boolean;
   /**
-   * By shard and key, the records that stay open without an instance, so that their keys can be read during an outage.
+   * By shard and key, the records of actors that have failed during an outage of the store. They stay open until the
+   * outage is over, so that the actors can restart from them and serve reads.
    */
   readonly #kept = new Map<number, Map<string, OpenRecord>>();
 
@@ -99,8 +100,8 @@ export class StoreRecords implements TypeRecords {
     try {
       return await this.#session.open(this.#owner, shard, load);
     } finally {
-      // Give the lock back after this use if the shard has moved meanwhile. A move waits for actors, and not for a
-      // repair or for the load of an actor that was given up.
+      // Give the shard's lock back after this use if the shard has moved meanwhile. A move waits for actors, and not
+      // for a repair or for the load of an actor that was given up.
       if (!this.#needsLock(shard)) this.release(shard);
     }
   }

@@ -15,7 +15,10 @@ export function fromStoredKey(key: string): string {
   return key.replace(/^\uffff2/, "").replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
 }
 
-/** The key of the record that lists which workers should run in a shard. No actor's stored key begins this way. */
+/**
+ * The key of the record that lists which workers (actors that are kept running without calls) should run in a shard. No
+ * actor's stored key begins this way.
+ */
 export function desiredSetKey(shard: number): string {
   return `\uffff4${shard}`;
 }

@@ -20,8 +20,8 @@ export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
 export interface Opener extends Starter {
   readonly name: string;
   /**
-   * Whether the load has to create a missing record. Otherwise the first commit may create it, fenced by a *guard* (the
-   * version of the shard's lock). Set by writers that cannot commit with a guard.
+   * Whether the load has to create a missing record. Otherwise the first commit may create it, on condition that the
+   * shard's lock still has the same version (its *guard*). Set by repairs, whose writes have no such condition.
    */
   readonly needsRecord?: boolean;
 }
@@ -33,7 +33,7 @@ export interface TypeRecords {
   /** Loads a record for its only writer. The shard stays locked until {@link close}. */
   open(opener: Opener, key: string, shard: number): Promise<OpenRecord>;
   /**
-   * Ends one use of a shard's lock that {@link open} has begun.
+   * Closes a record that {@link open} has loaded, so that it no longer keeps its shard locked.
    *
    * @param confirmed the record as the store has it, if its instance has failed during an outage. That record stays
    * open, so that the next instance can read it
@@ -44,8 +44,8 @@ export interface TypeRecords {
   /** Whether a record has a state or an alarm. */
   has(key: string): Promise<boolean>;
   /**
-   * Reads a record without fencing its writer. Null if there is no record, and undefined if the store cannot read that
-   * way.
+   * Reads a record without changing its version, so that its actor can go on writing. Null if there is no record, and
+   * undefined if the store cannot read that way.
    */
   read(key: string): Promise<StoredRecord | null | undefined>;
   keys(from: string, limit: number): Promise<readonly string[]>;

@@ -18,7 +18,8 @@ import { type NewRecord, NewRecords } from "./new-records.js";
 import { idOf, isInternal, nameOf } from "./record-names.js";
 
 /**
- * How often a node tries to write the identity of the store, or a copy of it, while the loads of other nodes fence it.
+ * How often a node tries to write the record that identifies the database, or a copy of it. An attempt fails if another
+ * node loads that record meanwhile.
  */
 const ATTEMPTS = 10;
 /** The base of the random backoff between two attempts to write the identity, in milliseconds. */
@@ -29,13 +30,13 @@ const RETRY_MS = 10;
  */
 const FRESH_MS = 2_000;
 /**
- * The least time for which a failover of the database holds up commits, in milliseconds. No failover lies between two
- * writes that are closer together, so only the later one has to be checked for a rollback.
+ * The least time for which a failover of the database holds up commits, in milliseconds. A failover can lose writes.
+ * But none fits between two writes that are closer together, so only the later one has to be checked for a loss.
  */
 const FAILOVER_MS = 50;
 /**
- * The most confirmed writes that wait for the next check for a rollback. They pile up while checks fail. With their
- * guards, so many still fit into one request.
+ * The most confirmed writes that the node remembers, to check later that the store has not lost them. They pile up
+ * while checks fail. So many still fit into one request, together with the locks of their shards.
  */
 const MAX_UNCHECKED = 490;
 
@@ -58,7 +59,10 @@ export interface IdentityHooks {
    * another database for a while.
    */
   readonly onDoubt: (hasGoneBack: boolean) => void;
-  /** Whether this node should accept a store with this new identity, because it is the database of the other hosts. */
+  /**
+   * Whether this node should accept a store with this new identity, because it is the database of the other hosts.
+   * Otherwise a node refuses any database but its first.
+   */
   readonly isAwaited: (id: string) => boolean;
   /** Called each time that the node refuses the store as another database, and when it accepts the store again. */
   readonly onRefusal?: () => void;
@@ -75,11 +79,11 @@ const highest = (marks: readonly Mark[]): Mark =>
  * creates (`identity-record.ts`), and the node refuses the store unless it is the database that it has found at first.
  * The only exception is a change to the database of the other hosts. To notice a rollback, the node remembers some
  * versions that the store has confirmed (*marks*), and the records that it has created (`NewRecords`). It compares them
- * with the store after failures and renewals, and restarts the stored actors if a write is lost.
+ * with the store after failures and after renewals of its lease, and restarts the stored actors if a write is lost.
  *
- * What has to stay true: each fencing load includes a copy of the identity, so nothing is loaded from another database.
- * A commit needs no check, because it depends on the version from a fencing load. `ServiceAdmission` keeps two services
- * from using the same records.
+ * What has to stay true: each fencing load (one that raises the versions of its records) includes a copy of the
+ * identity, so nothing is loaded from another database. A commit needs no check, because it depends on the version from
+ * a fencing load. `ServiceAdmission` keeps two services from using the same records.
  *
  * After a restore under running nodes, a job keeps the progress that the cluster knows, so it repeats no occurrence.
  * Handed-over states from before the restore are dropped. An idle node notices an older dump of the same data only with
@@ -98,12 +102,19 @@ export class IdentifiedStore implements Store {
   refusal: DiscoveryError | undefined;
   /**
    * @internal
-   * While this node refuses the store: the identity of the database that it finds there now, if that has one.
+   * While this node refuses the store: the identity of the database that it finds there now, if that has one. The node
+   * tells the other hosts of it.
    */
   replacedBy: string | undefined;
-  /** How often this node has found that the store has gone back in time. */
+  /**
+   * How often this node has found that the store has gone back in time, and so lost writes. A change shows that what
+   * was read before may be outdated.
+   */
   rollbacks = 0;
-  /** When this node last found that the store has gone back in time. */
+  /**
+   * When this node last found that the store has gone back in time. Version conflicts shortly afterwards are blamed on
+   * that.
+   */
   wentBackAt = -Infinity;
   /**
    * @internal
@@ -116,25 +127,27 @@ export class IdentifiedStore implements Store {
   readonly #store: Store;
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">;
   /**
-   * The copy of the identity record that this node includes in its loads, and its version after the last fencing load.
+   * The copy of the identity record that this node includes in its loads, to see that they come from the right
+   * database. Its version is the latest confirmed one, so a lower version shows that the store has lost writes.
    */
   #copy: Mark | undefined;
   /**
-   * The latest versions that the store has confirmed, for the checks for a rollback: of the last write of an actor, of
-   * the last write of a tenure or a lock (`own`), and of the last fencing load of an actor.
+   * The latest versions that the store has confirmed: of the last write of an actor, of the last write of this node's
+   * lease or of a shard's lock (`own`), and of the last load of an actor. A lower version later shows that the store
+   * has lost writes.
    */
   #written: { actor?: Mark; own?: Mark; loaded?: Mark } = {};
   readonly #created = new NewRecords();
   /**
-   * The confirmed writes of actors that a failover may have lost since. They are checked after the next renewal of the
-   * tenure.
+   * The confirmed writes of actors that a failover may have lost since. They are checked after the next renewal of this
+   * node's lease in the store.
    */
   #unchecked: Mark[] = [];
   #actorWrittenAt = -Infinity;
   #signing: Promise<RecordId> | undefined;
   /**
-   * Whether the next load first has to check for a rollback. Set when a request has failed, as in a failover, or a
-   * write was fenced, since the marks were last compared.
+   * Whether the next load first has to check that the store has lost no confirmed writes. Set when a request has
+   * failed, as in a failover, or a write has met a version conflict, since the last such check.
    */
   #isSuspect = false;
   #shownAt = -Infinity;
@@ -172,8 +185,10 @@ export class IdentifiedStore implements Store {
       if (peeked !== undefined && version === 0) this.#noteLoads(ids, records.slice(1), loaded, created);
       else if (version <= copy.version) this.wentBack(copy);
       if (this.#copy?.key === copy.key && version > this.#copy.version) this.#copy = { ...copy, version };
-      // Check for a rollback if a missing record gets a lower version than the last new record. New records take their
-      // versions from one clock or counter. That is no proof: a clock can also step back without a loss.
+      // Check whether the store has lost writes if a missing record is offered a lower version than the last new record
+      // got, because new records take their versions from one clock or counter. `guard` marks a record that the load
+      // has left missing, and `version` is the one that the load would have given it. A lower version alone is no
+      // proof: a clock can also step back without a loss.
       if (records.some((record) => record.guard !== undefined && record.version < newest)) await this.compare(request);
       return records;
     });
@@ -212,7 +227,8 @@ export class IdentifiedStore implements Store {
 
   /**
    * Checks the identity of the store, and creates it in a new store. Then writes the id of this node (its signature)
-   * into a copy of the identity record, where only the nodes of the same database can see it.
+   * into a copy of the identity record, where only the nodes of the same database can see it. Another node can thus
+   * tell this database from a restored backup of it.
    *
    * @returns the id of that copy
    */
@@ -223,15 +239,19 @@ export class IdentifiedStore implements Store {
     return this.#signing;
   }
 
-  /** Reads the signature in a copy of the identity record: the id of the node that has written the copy last. */
+  /**
+   * Reads the signature in a copy of the identity record: the id of the node that has written the copy last. It shows
+   * whether that node uses the same database as this one.
+   */
   async signerOf(copy: RecordId, request?: StoreRequest): Promise<string | undefined> {
     const [state] = (await this.peek?.([copy], request)) ?? [(await this.claim([copy], request))[0]?.state];
     return parseIdentity(state)?.by;
   }
 
   /**
-   * Checks for a rollback: reads records whose versions the store has confirmed, and calls {@link wentBack} if one is
-   * older now. Rejects if the store is another database. Does nothing if the store lacks `read`.
+   * Checks whether the store has lost writes (a rollback): reads records whose versions the store has confirmed, and
+   * calls {@link wentBack} if one is older now. Rejects if the store is another database. Does nothing if the store
+   * lacks `read`.
    */
   async compare(request?: StoreRequest, ...further: readonly Mark[]): Promise<void> {
     const { rollbacks } = this;
@@ -257,7 +277,8 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Reports a rollback of the store, which restarts the stored actors.
+   * Reports that the store has lost confirmed writes, as after a restore. The stored actors then restart, because their
+   * states in memory no longer fit their records.
    *
    * @param record a record that is older than the store has confirmed
    */
@@ -286,9 +307,9 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Looks for a rollback in the records that a fencing load has returned. This is needed if the load has left the copy
-   * of the identity unchanged, so that the copy's version shows nothing. `loaded` and `created` are what this node knew
-   * before the request.
+   * Looks for signs that the store has lost confirmed writes, in the records that a load has returned. This is needed
+   * if the load has left the copy of the identity unchanged, so that the copy's version shows nothing. `loaded` and
+   * `created` are what this node knew before the request.
    */
   #noteLoads(
     ids: readonly RecordId[],
@@ -312,8 +333,8 @@ export class IdentifiedStore implements Store {
     this.#shownAt = now;
     if (mark.collection.includes("/$/")) {
       this.#written.own = mark;
-      // Forget the mark of the last load. Otherwise each check for a rollback would read that record's state, however
-      // large.
+      // Forget the version of the last loaded record. Otherwise each check for lost writes would read that record's
+      // state, however large.
       delete this.#written.loaded;
       return;
     }
@@ -324,8 +345,8 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Looks for writes of actors that the store has lost between two renewals of the tenure. A loss that includes a
-   * renewal needs no such check, because it fences the next renewal.
+   * Looks for writes of actors that the store has lost between two renewals of this node's lease (its tenure). A loss
+   * that includes a renewal needs no such check, because the next renewal then fails with a version conflict.
    */
   async #check(
     marks: readonly Mark[],
@@ -337,7 +358,8 @@ export class IdentifiedStore implements Store {
       this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
       this.#created.forget(created);
     } catch {
-      // The check has failed, so the marks stay for the next renewal. The next load checks, too, and reports the error.
+      // The check for lost writes has failed, so these writes are checked after the next renewal of the lease. The next
+      // load checks, too, and reports the error.
     }
   }
 
@@ -353,8 +375,8 @@ export class IdentifiedStore implements Store {
     request: StoreRequest | undefined,
     load: (copy: Mark) => Promise<readonly Found[]>,
   ): Promise<readonly Found[]> {
-    // Check for a rollback before the load: a fencing load can raise a version above the confirmed one, and so hide a
-    // rollback.
+    // Check whether the store has lost writes before the load: a load can raise a version above the confirmed one, and
+    // so hide the loss.
     if (this.#isSuspect || !this.#isFresh()) await this.compare(request);
     if (this.#copy === undefined || this.refusal !== undefined) await this.sign(request);
     for (let isAgain = false; ; isAgain = true) {
@@ -366,7 +388,8 @@ export class IdentifiedStore implements Store {
       }
       if (isAgain) throw this.#error("its responses come from different databases. Check where its address leads");
       await this.sign(request);
-      // Report a rollback: the store has the same identity, and lacks the copy that this node has written.
+      // Report that the store has lost writes: it is the same database, but lacks the copy of the identity that this
+      // node has written.
       if (copy.version > 0 && id === this.id && rollbacks === this.rollbacks) this.wentBack(copy);
     }
   }
@@ -379,8 +402,8 @@ export class IdentifiedStore implements Store {
     const original = originalOf(self.system);
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       if (attempt > 0) await sleep(clock, random() * backoffMs(attempt, RETRY_MS), request?.signal);
-      // Peek first. A fencing load would fence the node that is creating the identity, and leave rows in a database
-      // that is refused.
+      // First read the identity without changing its version (`peek`). A `claim` would disturb a node that is just
+      // creating the identity, and leave rows in a database that is refused.
       let [state = null] = (await store.peek?.([original], request)) ?? [];
       if (this.id === undefined ? parseIdentity(state) === undefined : store.peek === undefined) {
         const [record] = (await store.claim([original], request)) as [StoredRecord];
@@ -392,7 +415,8 @@ export class IdentifiedStore implements Store {
         if (isNew && !(await write(original, record, state as string))) continue;
       }
       const id = this.#accept(state);
-      // Choose a random copy for each attempt: a busy node that loads the same copy would fence each write.
+      // Choose a random copy of the identity record for each attempt: a busy node that loads the same copy could keep
+      // raising its version, so that each write would fail.
       const copy = copyOf(self.system, anyCopy(random));
       const [record] = (await store.claim([copy], request)) as [StoredRecord];
       if (!(await write(copy, record, formatIdentity({ id, by: self.id })))) continue;
@@ -406,7 +430,8 @@ export class IdentifiedStore implements Store {
 
   /**
    * Checks the stored state of the identity record against the identity that this node knows. Adopts the stored
-   * identity if the node knows none yet, or waits for that one. Otherwise a difference makes the node refuse the store.
+   * identity if the node knows none yet, or if the other hosts use that database. Otherwise a difference makes the node
+   * refuse the store.
    *
    * @returns the identity
    * @throws DiscoveryError if the identity is missing, damaged or that of another database

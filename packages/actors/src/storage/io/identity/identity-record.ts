@@ -4,15 +4,19 @@ import type { RecordId } from "@rollcall/core/store";
 /** The version of the stored format of the identity record; see docs/reference/stored-form.md. */
 const FORMAT = 1;
 /**
- * The number of copies of the identity record in a store. Each node picks one at random, and includes it in its loads.
- * The nodes share a fixed number, because a copy for each node would be left behind by crashes.
+ * The number of copies of the identity record in a store. Each node picks one at random, and includes it in its loads
+ * to see that they come from the right database. The nodes share a fixed number, because a copy for each node would be
+ * left behind by crashes.
  */
 const COPIES = 256;
 
 export interface IdentityRecord {
   /** The identity of the database. It begins with the time of its creation, so an older store sorts first. */
   readonly id: string;
-  /** Only in a copy of the identity record: the id of the node that has written the copy last, its signature. */
+  /**
+   * Only in a copy of the identity record: the id of the node that has written the copy last, its signature. Another
+   * node that reads it knows that both use the same database.
+   */
   readonly by?: string;
 }
 

@@ -1,12 +1,15 @@
 import { isCreation, type RecordGuard, type RecordId, type RecordWrite, type WriteResult } from "@rollcall/core/store";
 import { idOf, nameOf } from "./record-names.js";
 
-/** The most newly created records that wait for the next check for a rollback. They pile up while checks fail. */
+/**
+ * The most newly created records that the node remembers, to check later that the store has not lost them. They pile up
+ * while checks fail.
+ */
 const MAX_RECORDS = 50_000;
 
 /**
  * A record that this node has created, with its first version, and the guard (the lock of its shard) under which it was
- * created.
+ * created. The node keeps these to notice if the store loses the record.
  */
 export interface NewRecord extends RecordId {
   readonly version: number;
@@ -14,14 +17,14 @@ export interface NewRecord extends RecordId {
 }
 
 /**
- * Remembers the records that this node has created since the store was last checked for a rollback. A store that loses
- * such a write shows no lower version: the record is just missing again. If its guard (the lock of its shard) is
- * unchanged, no other node has removed the record, so the store has lost it.
+ * Remembers the records that this node has created since the store was last checked for lost writes (a rollback). A
+ * store that loses such a write shows no lower version: the record is just missing again. If its guard (the lock of its
+ * shard) is unchanged, no other node has removed the record, so the store has lost it.
  */
 export class NewRecords {
   readonly #records = new Map<string, NewRecord>();
 
-  /** The created records that wait for a check, oldest first. */
+  /** The created records that still have to be checked for having been lost by the store, oldest first. */
   get all(): NewRecord[] {
     return [...this.#records.values()];
   }
@@ -31,7 +34,8 @@ export class NewRecords {
   }
 
   sending(writes: readonly RecordWrite[]): void {
-    // Forget the records that become empty, because an empty record may be deleted at any time.
+    // Forget the records that become empty, because an empty record may be deleted at any time. That would look as if
+    // the store had lost it.
     for (const write of writes) if (write.isLast || write.state === null) this.#records.delete(nameOf(write));
   }
 

@@ -8,6 +8,9 @@ export function nameOf({ collection, key }: RecordId): string {
 /** Copies only the collection and the key of a record's id, because a store may not expect further members. */
 export const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, key });
 
-/** Whether a record is a tenure, a lock or the identity of the store. */
+/**
+ * Whether a record is one of the small ones that Rollcall keeps for itself, and not the data of an actor: a node's
+ * lease, a lock, or the identity of the store.
+ */
 export const isInternal = ({ collection }: RecordId): boolean =>
   collection.endsWith("/~identity") || collection.includes("/$/");

@@ -7,11 +7,17 @@ import { allCopies, parseIdentity } from "./identity-record.js";
 import { formatService, parseService, serviceRecordOf } from "./service-record.js";
 import { hasActed, type TimedListing } from "./signs-of-life.js";
 
-/** How often a node tries to write its service into the service record, while the loads of other nodes fence it. */
+/**
+ * How often a node tries to record its service as the one that uses the store. An attempt fails if another node loads
+ * that record meanwhile.
+ */
 const ATTEMPTS = 10;
 /** The base of the backoff between two attempts to write the service record, or to list the nodes. In milliseconds. */
 const RETRY_MS = 10;
-/** How long a node waits for its own service to appear in the backend's listing of nodes, in milliseconds. */
+/**
+ * How long a node waits for its own service to appear in the backend's listing of nodes, in milliseconds. Once it is
+ * listed, another service that starts at the same time can see it.
+ */
 const LISTED_MS = 1_000;
 /**
  * After a node has found that another service owns the records, it repeats that error for so long without asking the
@@ -36,9 +42,9 @@ export interface AdmissionContext {
  * Keeps two services that share a database from using the same records, by deciding whether the service of this node
  * may use them.
  *
- * The records belong to the service that has used them last, for as long as it has a listed node. An admitted node
- * never asks again, so no other service can make its calls fail. A refused host asks each second, because it has not
- * read the identity of the store yet.
+ * The records belong to the service that has used them last, for as long as the backend lists one of its nodes. An
+ * admitted node never asks again, so no other service can make its calls fail. A refused host asks each second, because
+ * it has not read the identity of the store yet.
  */
 export class ServiceAdmission {
   isAdmitted = false;
@@ -52,8 +58,8 @@ export class ServiceAdmission {
    */
   #seen: { readonly service: string; readonly listing: TimedListing } | undefined;
   /**
-   * Another service that has owned the records, and was seen to run at the same time as this node. It stays the owner
-   * even if it is not listed, because it may only be restarting.
+   * Another service that has owned the records, and was seen to run at the same time as this node. This node does not
+   * take over the records even if that service is no longer listed, because it may only be restarting.
    */
   #rival: string | undefined;
   #failedAt = -Infinity;
@@ -90,9 +96,9 @@ export class ServiceAdmission {
   }
 
   /**
-   * Records this node's service as the owner, unless another service has the records. A node is listed before its
-   * fencing load of the record, and reads the listing after that load. So of two services that start together, one sees
-   * the other or is fenced by it.
+   * Records this node's service as the owner, unless another service has the records. A node is listed before it loads
+   * the service record and so raises its version, and reads the listing after that load. So of two services that start
+   * together, one sees the other, or its write fails.
    *
    * @returns the service that owns the records now
    */
@@ -101,7 +107,7 @@ export class ServiceAdmission {
     const { service } = shared;
     for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
       if (attempt > 0) await sleep(node.clock, node.random() * backoffMs(attempt, RETRY_MS), signal);
-      // Peek first, so that a node that is refused writes nothing.
+      // First read the service record without changing it, so that a node that is refused writes nothing.
       const [peeked] = await this.#peek([this.#record]);
       const expected = await this.#ownerBy(parseService(peeked), await this.#listWithOwn());
       if (expected !== service) return expected;
@@ -136,8 +142,9 @@ export class ServiceAdmission {
   }
 
   /**
-   * Finds the service that uses the store from the signatures in the copies of the identity: the service of a listed
-   * node that has signed one. Nodes of older releases sign, but do not write the service record.
+   * Finds out which service uses the store. This does not need the service record, which nodes of older releases do not
+   * write. Each node writes its id into a copy of the store's identity record (it signs), so this is the service of a
+   * listed node whose id is found there.
    */
   async #signerIn({ nodes }: TimedListing): Promise<string | undefined> {
     const { node, shared } = this.#context;
@@ -147,7 +154,10 @@ export class ServiceAdmission {
     return services.includes(shared.service) ? shared.service : services[0];
   }
 
-  /** Lists the nodes until this service appears. Gives up after `LISTED_MS`: a node need not announce itself. */
+  /**
+   * Lists the nodes until this service appears, so that another service that starts now can see it. Gives up after
+   * `LISTED_MS`: a node need not announce itself.
+   */
   async #listWithOwn(): Promise<TimedListing> {
     const { node, shared, signal } = this.#context;
     const until = node.clock.now() + LISTED_MS;
