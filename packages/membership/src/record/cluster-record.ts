@@ -4,8 +4,8 @@ import type { NodePromise } from "./promise.js";
 /** The version of the stored format of the cluster record. See docs/internals/cluster-record.md. */
 const FORMAT = 1;
 /**
- * How many earlier tombstones (ids of removed nodes) a write of the record keeps. A node whose tombstone is gone learns
- * of its removal because the record no longer lists it.
+ * How many earlier tombstones (ids of removed nodes) a write of the cluster record keeps, so that it stays small. A
+ * node whose tombstone is gone learns of its removal because the record no longer lists it.
  */
 const KEPT_TOMBSTONES = 128;
 
@@ -15,7 +15,7 @@ export interface RecordedMember {
   readonly port: number;
   /**
    * Hashes of the machine and the network namespace in which the process listens. Two processes with a common hash
-   * cannot listen on the same port, so a neighbour can prove that this process has ended.
+   * cannot listen on the same port, so another process there can prove that this process has ended.
    */
   readonly places: readonly string[];
   readonly promise?: NodePromise | undefined;
@@ -30,18 +30,24 @@ export interface OwnEntry extends RecordedMember {
  * member.
  */
 export interface Weight {
-  /** The number of the side's members that are up. */
+  /**
+   * The number of the side's members that are up, including those that are leaving. Members that are still joining do
+   * not count.
+   */
   readonly size: number;
   /** The lowest `upNumber` among the side's members. It breaks a tie: the side with the oldest member wins. */
   readonly oldest: number;
 }
 
-/** The node that writes the accusation for its side of a partition (`by` is its id), with the weight of that side. */
+/**
+ * The node that speaks for its side of a partition: it writes into the cluster record which members that side misses
+ * (the accusation). `by` is its id. The weight of its side decides whether the other side may replace the accusation.
+ */
 export interface Speaker extends Weight {
   readonly by: string;
   /**
-   * How soon the speaker will repeat its accusation, in milliseconds. Other nodes tell from it when the accusation is
-   * abandoned.
+   * How soon the speaker will write its accusation again, in milliseconds. If several repetitions fail to come, other
+   * nodes take the accusation for abandoned.
    */
   readonly beatMs: number;
 }
@@ -52,12 +58,19 @@ export interface Speaker extends Weight {
  */
 export interface Accusation extends Speaker {
   /**
-   * The revision of the record in which the accuser has last repeated the accusation. It is the accuser's heartbeat.
+   * The revision of the record in which the accuser has last repeated the accusation. It is the accuser's heartbeat:
+   * while it changes, other nodes know that the accuser runs.
    */
   readonly beat: number;
-  /** For each accused node, the revision since which it has been accused without a break. */
+  /**
+   * For each accused node, the revision since which it has been accused without a break. If that changes, the wait
+   * before the node's removal begins again.
+   */
   readonly accused: Readonly<Record<string, number>>;
-  /** The accused nodes that are known to run, because they have objected, or another node has objected for them. */
+  /**
+   * The accused nodes that are known to run, because they have objected, or another node has objected for them. They do
+   * not count as ended even if they refuse connections, so their removal waits until they have stopped their instances.
+   */
   readonly objectors: readonly string[];
 }
 
@@ -77,26 +90,30 @@ export interface Accusation extends Speaker {
  * `machine/` passes the inputs of `record-io.ts` to the rules. docs/internals/cluster-record.md has the rules in prose.
  */
 export interface ClusterRecord {
-  /** The id of the cluster. Each cluster that forms has a new one, so a node can tell that its cluster was replaced. */
+  /**
+   * The id of the cluster. Each cluster that forms has a new one, and so has a cluster that returns from leases to the
+   * record. So another id is a sign, but no proof, that a node's cluster was replaced.
+   */
   readonly id: string;
   /** Orders the versions of the record. It grows with each write, also from one cluster to the next. */
   readonly revision: number;
   /**
-   * What decides which side of a partition stays. It is `leases` while the cluster has a member that does not keep the
-   * record, and `members` is empty then.
+   * What decides which side of a partition stays. It becomes `leases` when the cluster gets a member that does not use
+   * this record, such as one of an older release. `members` is empty then.
    */
   readonly arbiter: "record" | "leases";
   /**
    * The owner name under which all members take the lease of the formation, which tells new processes that a cluster
-   * runs.
+   * runs. With a common name, any member can take the lease over without waiting for its expiry.
    */
   readonly owner: string;
   /** The nodes that the cluster has admitted, and that may therefore own singletons, entities or jobs. */
   readonly members: readonly RecordedMember[];
   readonly tombstones: readonly string[];
   /**
-   * Grows whenever an accusation is opened, or the record is built anew. If two revisions without an accusation have
-   * the same number, there was no accusation between them.
+   * Grows whenever a side begins to accuse missing members, or the record is built anew. If two revisions without an
+   * accusation have the same number, there was no accusation between them. A later accuser can then remove members
+   * sooner (`one-instance.ts`, step 4).
    */
   readonly disputes: number;
   readonly accusation?: Accusation | undefined;
@@ -157,8 +174,8 @@ export function revised(record: ClusterRecord, changes: Partial<ClusterRecord>):
 }
 
 /**
- * Returns the next revision of a record that is built anew, without an accusation. It raises `disputes`, so that no
- * node concludes from earlier revisions that there was no accusation in between.
+ * Returns the next revision of a record that is built anew, as after the registry has lost it. It has no accusation. It
+ * raises `disputes`, so that no node concludes from earlier revisions that there was no accusation in between.
  */
 export function rebuilt(record: ClusterRecord, changes: Partial<ClusterRecord>): ClusterRecord {
   return revised(record, { accusation: undefined, disputes: record.disputes + 1, ...changes });
@@ -189,8 +206,8 @@ export function founded(
 }
 
 /**
- * Returns the next revision of the record, in which the speaker's side accuses exactly these nodes. Without nodes, the
- * accusation ends.
+ * Returns the next revision of the record, in which the speaker's side accuses exactly these nodes: it declares that it
+ * misses them, and will remove them unless they return. Without nodes, the accusation ends.
  */
 export function accusing(record: ClusterRecord, speaker: Speaker, ids: readonly string[]): ClusterRecord {
   if (ids.length === 0) return revised(record, { accusation: undefined });
@@ -203,8 +220,8 @@ export function accusing(record: ClusterRecord, speaker: Speaker, ids: readonly 
 }
 
 /**
- * Returns the record with these nodes removed from its members, and added to its tombstones. The revision stays the
- * same.
+ * Returns the record with these nodes removed from its members, and added to its tombstones, from which they and the
+ * other members learn of the removal. The revision stays the same.
  */
 export function without(record: ClusterRecord, ids: readonly string[]): ClusterRecord {
   const removed = new Set(ids);

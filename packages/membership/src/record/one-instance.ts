@@ -1,5 +1,6 @@
 /**
- * The inequality that keeps two instances apart while the record decides:
+ * The inequality that keeps an entity, singleton or job from running on two nodes at once, while the cluster record
+ * decides which side of a partition stays:
  *
  *     confirmedUntil(accused) + holdMs + stopMs  <  removableAt(accuser)
  *     selfFencesAt(accused)   + holdMs + stopMs  <  replaceableAt(successor)
@@ -26,8 +27,8 @@
  *
  * The race between a cluster that suspends itself without the registry, and a new process that does not reach it:
  *
- * 1. The cluster misses no member, but it reads the record at rest. Each read that does not accuse a node renews the
- *    node's permission to run for `SELF_FENCE_MS`, from when the read was sent.
+ * 1. The cluster misses no member, but it reads the record regularly all the same. Each read that does not accuse a
+ *    node renews the node's permission to run for `SELF_FENCE_MS`, from when the read was sent.
  * 2. The new process accuses all members. Every read that has renewed a permission was sent before that.
  * 3. A member that still reads the record ends the accusation, and the new process has to begin again.
  * 4. Otherwise the new process waits for the `withinMs` that the members have promised, from when it saw its
@@ -39,8 +40,8 @@
 import { type RecordTimes, SELF_FENCE_MS } from "./record-times.js";
 
 /**
- * What a node needs to compute how long it may run its instances while it misses one member, which may be accusing it.
- * All times are on the node's own clock.
+ * What a node needs to compute how long it may run its instances while it misses one member, which may be about to
+ * remove it from the cluster record. All times are on the node's own clock.
  */
 export interface ViewOfAccused {
   readonly missingSince: number;
@@ -51,16 +52,28 @@ export interface ViewOfAccused {
    * are of a release that waits for that (step 5 above).
    */
   readonly isMajority: boolean;
-  /** When this node's last confirmation ends that came from a record which accused only other nodes. */
+  /**
+   * Until when this node may run its instances, going by its last read of a record that accused only other nodes of
+   * being missing. A read while leases decide, or one that finds no record, counts here too.
+   */
   readonly disputedUntil: number;
-  /** When this node's last confirmation ends that came from a record without any accusation. */
+  /**
+   * Until when this node may run its instances, going by its last read of a record without any accusation. Once a
+   * member is missing, `undisputedMs` limits that further (step 4 above).
+   */
   readonly undisputedUntil: number;
 }
 
-/** What a node needs to compute when it may remove a member that it accuses. All times are on the node's own clock. */
+/**
+ * What a node needs to compute when it may remove a member that it misses, and has named (accused) in the cluster
+ * record. All times are on the node's own clock.
+ */
 export interface ViewOfAccuser {
   readonly missingSince: number;
-  /** When the accuser first saw its accusation of the member in the record. */
+  /**
+   * When the accuser first saw its accusation of the member in the record. Later reads no longer let that member go on,
+   * so the accuser's wait counts from here.
+   */
   readonly accusedAt: number;
   /**
    * Since when the record had held no accusation before this one, which can shorten the accuser's wait (step 4 above).
@@ -68,17 +81,20 @@ export interface ViewOfAccuser {
    */
   readonly calmSince: number;
   /**
-   * When the accuser last missed most members. The accused may then be in a majority, which goes on for longer.
-   * Negative infinity if that has never happened.
+   * When the accuser last missed most members. The accused may then be in a majority, which goes on for longer, so the
+   * accuser has to wait longer too. Negative infinity if that has never happened.
    */
   readonly missedMostAt: number;
 }
 
-/** Until when a node that misses a member may run its instances. */
+/**
+ * Until when a node that misses a member may run its instances (entities, singletons and jobs). It has to suspend them
+ * then, because the other side may remove it and start them again.
+ */
 export function confirmedUntil({ electionMs, graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
   const { disputedUntil, hasEnded, isMajority, missingSince, undisputedUntil } = view;
-  // Give no grace if the member refuses connections, because a proxy in front of this node may be what refuses. The
-  // other members then take this node for ended, and do not wait for it.
+  // Do not go on for the grace period if the missing member refuses connections, because a proxy in front of this node
+  // may be what refuses. The other members then take this node for ended, and do not wait for it.
   const graceUntil = missingSince + (hasEnded ? 0 : graceMs);
   const until = Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
   return until + (isMajority ? electionMs : 0);
@@ -96,28 +112,33 @@ export function removableAt(times: RecordTimes, view: ViewOfAccuser): number {
   return Math.max(suspendedAt, afterElection) + stoppedMs;
 }
 
-/** Until when a node that suspends itself without the registry may run its instances. */
+/**
+ * Until when a node may run its instances after its last read of the cluster record, if it is set to suspend them
+ * without the registry. A new process may take its place afterwards.
+ */
 export function selfFencesAt(lastReadAt: number): number {
   return lastReadAt + SELF_FENCE_MS;
 }
 
 /**
- * The duration that a node promises in its entry of the record: if it suspends itself without the registry, it has
- * stopped its instances this long after its last read.
+ * The duration that a node states in its entry of the record, so that a new process knows how long to wait before it
+ * takes the node's place. If the node suspends itself without the registry, it has stopped its instances this long
+ * after its last read.
  */
 export function stoppedWithinMs({ stoppedMs }: RecordTimes): number {
   return SELF_FENCE_MS + stoppedMs;
 }
 
 /**
- * From when a new process may take the place of members that have not ended its accusation.
+ * From when a new process may take the place of the listed members. It has accused them in the cluster record at
+ * `accusedAt`, and none of them has shown that it runs by ending that accusation.
  *
- * @param withinMs what the members have promised
+ * @param withinMs how long the members may run after their last read, by their entries in the record
  * @param freeLeaseTtlMs the time to live of the lease of the formation, if step 5 applies
  */
 export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs?: number): number {
-  // A free lease shortens the wait. Its holder has given it up a fifth of the time to live before the registry did, and
-  // a holder that suspends itself has been suspended since then.
+  // Wait less if the lease of the formation, which shows that a cluster runs, is free. Its holder has given it up a
+  // fifth of the time to live before the registry did, and a holder that suspends itself has been suspended since then.
   const waitedMs = freeLeaseTtlMs === undefined ? 0 : SELF_FENCE_MS + freeLeaseTtlMs / 5;
   return accusedAt + withinMs - waitedMs;
 }

@@ -4,7 +4,7 @@ import { counts, type MissingMembers } from "../sides/missing-members.js";
 import { type ClusterRecord, isListed, type Weight } from "./cluster-record.js";
 
 /**
- * What a node may do with the record.
+ * What a node may write into the cluster record, which lists the members in the registry.
  *
  * - `member`: it is listed and has been up. It accuses, objects, removes and admits.
  * - `guest`: it reaches such a member, and waits to be admitted.
@@ -28,7 +28,7 @@ export class OwnSide {
     this.missing = missing;
   }
 
-  /** The living members that this node reaches, itself included. */
+  /** The members on this node's side: those that it reaches and that are not down, itself included. */
   get present(): Member[] {
     return [...this.table.members()].filter(({ node }) => this.has(node.id));
   }
@@ -38,7 +38,10 @@ export class OwnSide {
     return { size: numbers.length, oldest: Math.min(...numbers) };
   }
 
-  /** By how many members this side outnumbers the missing ones. Negative for a minority. */
+  /**
+   * By how many members this side outnumbers the missing ones. Negative for a minority, which has to wait longer before
+   * it removes members.
+   */
   get lead(): number {
     let lead = 0;
     for (const member of this.table.members()) if (counts(member)) lead += this.has(member.node.id) ? 1 : -1;
@@ -68,8 +71,9 @@ export class OwnSide {
   }
 
   /**
-   * This node's place in the order in which the nodes of a side try to write the record, from 0. The leader comes
-   * first. The others follow by id, an order that does not put the nodes of one zone together.
+   * This node's place in the order in which the nodes of a side try to write the record, from 0. They take turns so
+   * that their writes rarely conflict. The leader comes first. The others follow by id, an order that does not put the
+   * nodes of one zone together.
    */
   rank(leaderId: string | undefined): number {
     const { selfId } = this;

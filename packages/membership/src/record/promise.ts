@@ -1,21 +1,24 @@
-/** What a node does while it cannot read the record. See `settings.withoutRegistry`. */
+/**
+ * Whether a node suspends its instances or goes on while it cannot read the cluster record from the registry. See
+ * `settings.withoutRegistry`.
+ */
 export type WithoutRegistry = "auto" | "suspend" | "continue";
 
 /**
- * What a node promises in its entry of the cluster record: to read the record even while nothing happens, and to end an
- * accusation by a new process. A new process can then tell from a lasting accusation that the cluster has gone. The
- * entries of older releases have no promise.
+ * What a node promises in its entry of the cluster record: to read the record even while nothing happens, and to delete
+ * the accusation that a new process writes there to test whether the cluster runs. A new process can then tell from a
+ * lasting accusation that the cluster has gone. The entries of older releases have no promise.
  */
 export interface NodePromise {
   readonly withoutRegistry: WithoutRegistry;
   /**
    * If the node suspends itself without the registry, it has stopped its instances this long after its last read of the
-   * record. In milliseconds.
+   * record. A new process computes from it when it may take the node's place. In milliseconds.
    */
   readonly withinMs: number;
   /**
-   * Lets nodes find out that they are containers on one machine. Only on Linux: the hashes of the running kernel and of
-   * the host name, with a space between them.
+   * Lets nodes find out that they are containers on one machine, which decides what they do under `withoutRegistry:
+   * "auto"`. Only on Linux: the hashes of the running kernel and of the host name, with a space between them.
    */
   readonly container?: string | undefined;
 }
@@ -32,15 +35,19 @@ interface Promiser {
 }
 
 /**
- * The promises of all nodes in the record, summed up. A new process computes from it how long to wait before it takes
- * their place.
+ * What the nodes in the cluster record have promised to do without the registry, summed up. A new process computes from
+ * it how long to wait before it takes their place.
  */
 export interface ClusterPromise {
-  /** Whether each listed node suspends its instances when it cannot read the record. */
+  /**
+   * Whether each listed node suspends its instances when it cannot read the record. If not, a new process usually waits
+   * twice as long before it takes their place.
+   */
   readonly suspends: boolean;
   /**
-   * Whether a free lease of the formation shows that each listed node that suspends itself without the registry has
-   * done so. That holds for a single node, and if no node suspends itself.
+   * Whether a new process may take over sooner if the lease of the formation (which shows that a cluster runs) is free.
+   * That holds if no node suspends itself without the registry. It also holds for a single node, because the loss of
+   * the lease suspends that node too.
    */
   readonly endsWithLease: boolean;
   readonly withinMs: number;
@@ -66,8 +73,8 @@ export function suspends(withoutRegistry: WithoutRegistry, isOneMachine: boolean
 }
 
 /**
- * Sums up the promises of all nodes in the record. Undefined if the record lists no node, or a node that has promised
- * nothing.
+ * Sums up what the nodes in the record have promised to do without the registry, so that a new process knows how long
+ * to wait before it takes their place. Undefined if the record lists no node, or a node that has promised nothing.
  */
 export function promiseOf(record: { readonly members: readonly Promiser[] } | undefined): ClusterPromise | undefined {
   const members = record?.members ?? [];
@@ -83,8 +90,8 @@ export function promiseOf(record: { readonly members: readonly Promiser[] } | un
 }
 
 /**
- * Checks a promise that has come from the record or from a member. Undefined if it is missing, or this release does not
- * understand it.
+ * Validates a {@link NodePromise} (what a node does without the registry) that has come from the record or from a
+ * member. Undefined if it is missing, or this release does not understand it.
  */
 export function readPromise(value: unknown): NodePromise | undefined {
   const { container, withinMs, withoutRegistry } = Object(value) as NodePromise;

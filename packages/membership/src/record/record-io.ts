@@ -13,16 +13,19 @@ export interface RecordView {
   readonly missing: MissingMembers;
   readonly leaderId: string | undefined;
   /**
-   * Whether this node may found a new cluster: it leads, and has all that the first members need, the lease of the
-   * formation included.
+   * Whether this node may found a new cluster: it leads, and meets all conditions for that, such as holding the lease
+   * that lets only one cluster form.
    */
   readonly mayForm: boolean;
   /**
-   * Whether something keeps this node from even trying to form a cluster. It then only dials the nodes that the record
-   * lists.
+   * Whether something keeps this node from even trying to form a cluster. It then does not try to replace the recorded
+   * cluster, and only dials its nodes to join them.
    */
   readonly isHeldBack: boolean;
-  /** Whether a handshake of this node has failed for a secret, a certificate or an admission hook. */
+  /**
+   * Whether a handshake of this node has failed for a secret, a certificate or an admission hook. A process that a
+   * running cluster has refused must not form the next one.
+   */
   readonly wasRefused: boolean;
   /** The wall-clock time, in milliseconds since the epoch. It only numbers the first revision of a new cluster. */
   readonly wallTimeMs: number;
@@ -37,13 +40,22 @@ export interface RecordView {
     readonly refusedAs: string | undefined;
   };
   readonly peers: {
-    /** The number of this node's open connections to peers. */
+    /**
+     * The number of this node's open connections to peers. A node that has lost most of them may be taken for ended,
+     * and so reads the record more often.
+     */
     readonly open: number;
     isOpen(nodeId: string): boolean;
-    /** Whether a member is known to speak an older protocol, which does not have the cluster record. */
+    /**
+     * Whether a member is known to speak an older protocol, which does not have the cluster record. With such a member,
+     * leases have to decide a partition instead.
+     */
     isOlder(nodeId: string): boolean;
   };
-  /** Whether the downing strategy may still hold its lease, because it has downed a member a short time ago. */
+  /**
+   * Whether the downing strategy may still hold its lease, because it has downed a member a short time ago. The cluster
+   * does not return from leases to the record until that is over.
+   */
   hasRecentDowning(now: number): boolean;
 }
 
@@ -76,7 +88,10 @@ export type RecordInput =
   | { readonly kind: "tick" }
   /** The `RecordView` has changed: the members, the missing members or the lease of the formation. */
   | { readonly kind: "viewChanged" }
-  /** The node is about to decide whether it may run its instances, so the machine has to update `confirmedUntil`. */
+  /**
+   * The node is about to decide whether it may run its instances, so the machine has to update `confirmedUntil`, the
+   * time until which it may.
+   */
   | { readonly kind: "confirm" }
   | { readonly kind: "message"; readonly from: UniqueNode; readonly message: RecordMessage }
   /**
@@ -91,7 +106,10 @@ export type RecordInput =
   | { readonly kind: "memberDown"; readonly nodeId: string }
   /** This node has left in order, and runs no instance any more. */
   | { readonly kind: "left" }
-  /** The leader cannot keep the lease of the formation, and asks this node to take the lease in its place. */
+  /**
+   * The leader cannot keep the lease of the formation, which shows new processes that a cluster runs, and asks this
+   * node to take the lease in its place.
+   */
   | { readonly kind: "standIn" };
 
 export type RecordOutput =
@@ -123,11 +141,20 @@ export type RecordOutput =
   | { readonly kind: "down"; readonly nodeIds: readonly string[] }
   /** Downs this node itself. With `isAtOnce`, the node has nothing to tell other nodes before it ends. */
   | { readonly kind: "expel"; readonly reason: string; readonly isAtOnce?: boolean }
-  /** Says whether this node should ask for the lease of the formation. See `KeptLease.want`. */
+  /**
+   * Says whether this node should ask for the lease of the formation, which shows that a cluster runs. See
+   * `KeptLease.want`.
+   */
   | { readonly kind: "wantLease"; readonly isWanted: boolean }
-  /** Sets the owner name under which this node takes the lease of the formation. See `KeptLease.actAs`. */
+  /**
+   * Sets the owner name under which this node takes the lease of the formation. Members share one name, so that any of
+   * them can take the lease over. See `KeptLease.actAs`.
+   */
   | { readonly kind: "leaseAs"; readonly owner: string | undefined }
-  /** Takes the lease of the formation anew. See `KeptLease.retake`. */
+  /**
+   * Asks for the lease of the formation again at once, because another node may have released it, or taken it under the
+   * same name. See `KeptLease.retake`.
+   */
   | { readonly kind: "retakeLease" }
   | { readonly kind: "log"; readonly level: "info" | "warn"; readonly details: object; readonly message: string };
 

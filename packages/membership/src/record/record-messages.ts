@@ -1,8 +1,8 @@
 import type { NodePromise } from "./promise.js";
 
 /**
- * A node's response to `enrol`: what its entry in the cluster record is to say. `places` is null if the sender does not
- * keep the record.
+ * A node's response to `enrol`: what its entry in the cluster record is to say. `places` (hashes that identify its
+ * machine) is null if the sender does not use the record, so that leases have to decide instead.
  */
 export interface EntryMessage {
   readonly kind: "entry";
@@ -21,12 +21,19 @@ export type RecordMessage =
   | { readonly kind: "record"; readonly text: string }
   /** The sender cannot reach the registry, and asks the receiver to write this revision for it. */
   | { readonly kind: "write"; readonly text: string }
-  /** Asks the receiver to send its `record`, if that is later than this revision. */
+  /**
+   * Asks the receiver to send its `record`, if that is later than this revision. A suspended node can thus learn
+   * without the registry that a member it waits for was removed.
+   */
   | { readonly kind: "behind"; readonly revision: number }
-  /** Tells the receiver that the record accuses it, so that it reads the record and can object. */
+  /**
+   * Tells the receiver that the record names it as missing (accuses it), so that it reads the record and can object
+   * before it is removed.
+   */
   | { readonly kind: "accused" }
   /**
-   * A suspended node asks whether the receiver still counts it as a member. `since` is when it asked, on its own clock.
+   * A node that has suspended its instances asks whether the receiver still counts it as a member, so that it can
+   * resume them. `since` is when it asked, on its own clock.
    */
   | { readonly kind: "doubt"; readonly since: number }
   /** The response to a `doubt`: the node that has asked is not down. `since` is copied from the question. */

@@ -12,10 +12,14 @@ export const TICK_MS = 100;
  * missing.
  */
 export const RETRY_MS = 250;
-/** How long a running process may take to respond, either to a peer or by writing the record. */
+/**
+ * How long a running process is given to respond, either to a peer or by writing the record. The waits before a node
+ * counts as gone build on it.
+ */
 export const RESPONSE_MS = 1_000;
 /**
- * How long the registry may be unavailable, as during the election of its leader, without any instance being stopped.
+ * The outage of the registry, such as the election of its leader, that a cluster is meant to outlast without stopping
+ * instances. A node that misses most members stops sooner.
  */
 export const INTERRUPTION_MS = 5_000;
 
@@ -38,26 +42,36 @@ export const SELF_FENCE_MS = INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS;
  */
 export interface RecordTimes extends SideTimes {
   /**
-   * How long a node that misses a member may run its instances before a read of the record has to confirm it: 1.5 s.
+   * How long a node that misses a member may run its instances without reading the record: 1.5 s. After that, a read
+   * has to show that the node is not about to be removed.
    */
   readonly graceMs: number;
   /**
-   * How much longer a node in a majority runs its instances without a confirmation, so that it outlasts an interruption
-   * of the registry, such as an election: 3.5 s.
+   * How much longer a node in a majority runs its instances without reading the record, so that it outlasts an
+   * interruption of the registry, such as an election: 3.5 s.
    */
   readonly electionMs: number;
   /**
-   * How long a read that finds a node listed and not accused lets the node run its instances, from when the read was
-   * sent: 4 s.
+   * How long a read that finds a node listed, and not accused of being missing, lets the node run its instances, from
+   * when the read was sent: 4 s.
    */
   readonly confirmedMs: number;
-  /** For how long after a member went missing a record without any accusation lets a node run its instances: 3.6 s. */
+  /**
+   * For how long after a member went missing a node may run its instances on the strength of reads that find no node
+   * accused in the record: 3.6 s. The limit lets the other side remove the node sooner after an outage of the registry.
+   */
   readonly undisputedMs: number;
-  /** The time from the end of a node's confirmations until the node has stopped its instances, with a margin: 2.5 s. */
+  /**
+   * The time that a node needs to stop its instances once it may no longer run them, with a margin: 2.5 s. Other nodes
+   * wait for it before they remove a silent node.
+   */
   readonly stoppedMs: number;
-  /** How long a silent member is missing before it is removed: 8.8 s. */
+  /** The least time for which a silent member is missing before it is removed, so that it survives a stall: 8.8 s. */
   readonly patienceMs: number;
-  /** How long a roll call (a ping to all members) takes until its result is reported: 0.56 s. */
+  /**
+   * How long a roll call (a ping to all members) takes until its result is reported: 0.56 s. A side waits for that
+   * result to learn its size, before it accuses silent members.
+   */
   readonly rollCallMs: number;
 }
 
@@ -68,7 +82,7 @@ export function recordTimes(options: SwimOptions, leastPatienceMs = 0): RecordTi
   const graceMs = sides.holdMs - holdMs;
   const toleratedStallMs = 2 * noticeMs;
   // A margin of a tenth leaves time for the next step: for a new connection after a tolerated stall (`patienceMs`), and
-  // for a request after a confirmation (`undisputedMs`).
+  // for the next request to the registry after a read (`undisputedMs`).
   const slack = 1 / 10;
   return {
     ...sides,

@@ -3,15 +3,18 @@ import { RESPONSE_MS } from "./record-times.js";
 export type RequestKind = "read" | "write";
 
 /**
- * Measures the latency and the outages of the registry, as this node sees them. An accused node is assumed to fare no
- * better, and gets that much more time to object.
+ * Measures the latency and the outages of the registry, as this node sees them. A node that is about to be removed
+ * (accused) is assumed to fare no better, and gets that much more time to show in the record that it runs.
  */
 export class RegistryHealth {
-  /** When the last successful request to the registry was sent. */
+  /**
+   * When the last successful request to the registry was sent. If this node has reached the registry for a while and
+   * seen no repetition of an accusation, the accusation is abandoned.
+   */
   askedAt = -Infinity;
   /**
    * For how long the registry has failed in all, in milliseconds: the sum of the times from a response to the next one,
-   * if a request has failed in between.
+   * if a request has failed in between. What is added during an accusation delays the removal of the accused nodes.
    */
   failedMs = 0;
   #isFailing = false;
@@ -20,20 +23,26 @@ export class RegistryHealth {
   /** The durations of the last two reads and the last two writes, each with the latest first. */
   #tookMs: Record<RequestKind, readonly [number, number]> = { read: [0, 0], write: [0, 0] };
 
-  /** When the last outage of the registry ended. Infinite after a failure, until the next response. */
+  /**
+   * When the last outage of the registry ended. Infinite after a failure, until the next response. Accused nodes are
+   * removed only some time after it, so that they can object.
+   */
   get worksSince(): number {
     return this.#isFailing ? Infinity : this.#recoveredAt;
   }
 
   /**
    * The latency of the registry: the duration of the last read or the last write, whichever took longer. In
-   * milliseconds.
+   * milliseconds. With a slow registry, accused nodes get more time to object.
    */
   get latencyMs(): number {
     return Math.max(this.#tookMs.read[0], this.#tookMs.write[0]);
   }
 
-  /** The latency of the registry without outliers: like {@link latencyMs}, but a single slow request does not count. */
+  /**
+   * The latency of the registry without outliers: like {@link latencyMs}, but a single slow request does not count. It
+   * sets how often an accusation is written again.
+   */
   get usualLatencyMs(): number {
     return Math.max(Math.min(...this.#tookMs.read), Math.min(...this.#tookMs.write));
   }

@@ -14,7 +14,10 @@ export interface RecordClientContext {
   readonly emit: Emit;
   /** Where the record lies in the registry, for log messages. */
   readonly where: { readonly lease: string; readonly key: string };
-  /** Whether this node writes its record again if the registry has lost it. Otherwise it forgets the record. */
+  /**
+   * Whether this node writes its record again if the registry has lost it. A member that is up does. Other nodes accept
+   * what the registry has.
+   */
   readonly restoresRecord: () => boolean;
 }
 
@@ -38,14 +41,17 @@ export interface News {
    * `RecordClient.record` at this time or later.
    */
   readonly foundAt?: number | undefined;
-  /** The write that the response has confirmed, if any. */
+  /** The write of the cluster record that the response has confirmed, if any, so that the machine can follow it up. */
   readonly written?: Write | undefined;
 }
 
 /** Decides which requests for the record go to the registry, and keeps the latest revision that this node has seen. */
 export class RecordClient {
   record: ClusterRecord | undefined;
-  /** When the last request was sent that has found or written {@link record}. */
+  /**
+   * When the last request was sent that has found or written {@link record}. It tells how recent this node's knowledge
+   * is.
+   */
   readAt = -Infinity;
   /** When the last read or write was sent to the registry, whatever its outcome. It paces the reads. */
   askedAt = -Infinity;
@@ -86,15 +92,18 @@ export class RecordClient {
   }
 
   /**
-   * Called when the node has nothing to write. Forgets the last failed write and the latencies, so that the next
-   * incident begins without them.
+   * Called when all is settled, and the node has nothing to write. Forgets the last failed write and the latencies, so
+   * that the next incident begins without them.
    */
   rest(): void {
     this.#problems.write = undefined;
     this.health.rest();
   }
 
-  /** Starts a read of the record, unless the last request was sent less than `everyMs` ago. */
+  /**
+   * Polls the cluster record: starts a read, unless the last request was sent less than `everyMs` ago. The pause can be
+   * longer while requests are open or fail.
+   */
   follow(everyMs: number, now: number): void {
     const pauseMs = Math.max(everyMs, this.#awaited().length > 0 ? OVERTAKE_MS : 0, this.#problems.read ? RETRY_MS : 0);
     if (this.#requests.size >= MAX_OPEN_READS || now < this.askedAt + pauseMs) return;
@@ -161,7 +170,10 @@ export class RecordClient {
     return [...this.#requests.values()].filter(({ sentAt }) => sentAt >= this.#lostBefore);
   }
 
-  /** Whether the result of a read replaces {@link record}. If the registry has lost that record, writes it again. */
+  /**
+   * Whether the result of a read replaces {@link record}. If the registry has lost that record and this node is up,
+   * writes it again.
+   */
   #isCurrent(found: ClusterRecord | undefined, version: string | undefined, sentAt: number, now: number): boolean {
     const { emit, restoresRecord, where } = this.#context;
     const known = this.record;

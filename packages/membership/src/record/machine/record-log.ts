@@ -2,7 +2,10 @@ import { addressKey } from "../../members/node.js";
 import { type ClusterRecord, isAccused } from "../cluster-record.js";
 import type { Emit } from "../record-io.js";
 
-/** Logs each accusation, objection and removal that this node has written into the record. */
+/**
+ * Logs what a write of this node has changed in the cluster record: which members it has accused of being missing,
+ * shown to run (an objection), or removed.
+ */
 export function logWrite(emit: Emit, before: ClusterRecord | undefined, next: ClusterRecord): void {
   if (before === undefined) return;
   const log = (message: string, ids: readonly string[]) => {

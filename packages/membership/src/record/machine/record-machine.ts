@@ -38,8 +38,8 @@ export interface RecordMachineOptions {
  * `../rules`, applies each record that the node sees, and decides when to read next. `RecordWriter` asks the rules what
  * to write, and `RecordClient` keeps track of the requests and of the latest revision.
  *
- * What has to stay true: only a response of the registry confirms this node, and only from when its request was sent. A
- * record that a member has passed on can down nodes, but confirms nothing.
+ * What has to stay true: only a response of the registry confirms this node (lets it go on running its instances), and
+ * only from when its request was sent. A record that a member has passed on can down nodes, but confirms nothing.
  *
  * The machine has no I/O, no clock and no randomness. Only {@link step} changes it. The caller performs the outputs in
  * their order, and gives the input `tick` at {@link nextAt}.
@@ -57,7 +57,10 @@ export class RecordMachine {
   readonly #writer: RecordWriter;
   readonly #outputs: RecordOutput[] = [];
   readonly #emit: Emit = (output) => void this.#outputs.push(output);
-  /** Whether the record belongs to this node's cluster: it has listed a known member since leases last decided. */
+  /**
+   * Whether the record belongs to this node's cluster, and so decides its partitions: it has listed a member that this
+   * node knows, since the cluster last had to use leases instead.
+   */
   #isOurs = false;
   /**
    * The cluster id of the record that has last listed this node. A record with another id may be that of a cluster that
@@ -66,7 +69,7 @@ export class RecordMachine {
   #listedIn: string | undefined;
   /**
    * The node reads the record often until a read that was sent after this time has succeeded. Anything that may have
-   * led to an accusation of this node moves the time forward.
+   * made other members miss this node moves the time forward, so that the node sees their accusation in time to object.
    */
   #doubtedAt = -Infinity;
   #hasLeft = false;
@@ -112,8 +115,8 @@ export class RecordMachine {
   }
 
   /**
-   * The record that this node still has to write after it has left as the last member. Undefined if there is none, or
-   * the registry fails: the node does not wait for it then.
+   * The record that this node still has to write after it has left as the last member, so that the next process need
+   * not wait for it. Undefined if there is none, or the registry fails: the node does not wait for it then.
    */
   get recordAfterLeave(): ClusterRecord | undefined {
     const { problem, record } = this;
@@ -128,7 +131,8 @@ export class RecordMachine {
     if (this.#isOurs || this.#listsKnownMember) return true;
     const { selfId, table } = this.#side;
     if (this.#side.isUp(selfId)) return false;
-    // Leases decide only for a running cluster. A node whose members have all gone has to found or inherit the record.
+    // Leases replace the record as the arbiter only in a running cluster. A node whose members have all gone has to
+    // write a new record, or take over the existing one.
     return this.#client.readAt === -Infinity || table.lastUpNumber === 0 || ![...table.members()].some(counts);
   }
 
@@ -209,16 +213,16 @@ export class RecordMachine {
         this.#wakeBy(now);
         break;
       case "acked":
-        // Count the ack of a ping as a `vouch`: both say that the member has not removed this node. A busy node would
-        // read a `vouch` too late.
+        // Count the ack of a ping like the message `vouch`: both say that the member has not removed this node, so that
+        // a suspended node can resume. A busy node would read a `vouch` too late.
         for (const id of input.nodeIds) this.#confirmation.vouched(id, now, now);
         break;
       case "dialled":
         if (succession.predecessors.dialled(input.nodeId, input.presence)) this.#wakeBy(now);
         break;
       case "connectionLost":
-        // Read the record often for a while, to object in time. The members may take this node for ended and accuse it,
-        // for example if its proxy has closed all connections.
+        // Read the record often for a while. The members may take this node for ended, for example if its proxy has
+        // closed all connections. It then has to see their accusation and object before they remove it.
         if (this.#view.table.get(input.nodeId)?.status === "up") this.#followFor(RESPONSE_MS + POLL_MS, now);
         break;
       case "replaced":
@@ -293,7 +297,8 @@ export class RecordMachine {
   }
 
   /**
-   * Draws the consequences of a record that this node has read, written or received.
+   * Acts on a cluster record that this node has read, written or received: downs the nodes that the record has removed,
+   * notes its accusation, and extends the time for which this node may run its instances.
    *
    * @param foundAt the registry has held the record at this time or later. Undefined if a member has sent it
    */
@@ -312,8 +317,8 @@ export class RecordMachine {
       if (isListed(record, selfId)) this.#listedIn = record.id;
       else if (record.id !== this.#listedIn || record.arbiter === "leases") this.#listedIn = undefined;
       const accused = this.#accusations.note(record, now);
-      // Tell the newly accused members, so that they can object. That is not needed if a new process accuses them: the
-      // first member that reads such an accusation ends it.
+      // Tell the members that the record newly names as missing (accuses), so that they can object to their removal.
+      // That is not needed if a new process accuses them: the first member that reads such an accusation ends it.
       for (const id of isBySuccessor(record.accusation) ? [] : accused) {
         const to = table.get(id)?.node;
         if (id === selfId) this.#writer.dispute.noteOwnAccusation(now);
@@ -344,8 +349,8 @@ export class RecordMachine {
     const { id: selfId } = this.#own;
     const isOutside = !isListed(record, selfId) && this.#role === "outsider";
     if (record.id !== (this.#listedIn ?? record.id)) {
-      // Take a record with another id for a foreign cluster's only if it is the arbiter. While leases decide, a record
-      // lists no node, and can be a later one of this node's own cluster.
+      // Take a record with another id for a foreign cluster's only if the record decides partitions. While leases
+      // decide instead, a record lists no node, and can be a later one of this node's own cluster.
       const isForeign = isOutside && record.arbiter === "record" && this.#side.isUp(selfId);
       const wasSuspended = this.#confirmation.needsWitnesses || this.#selfFencing.hasLapsed;
       if (isForeign || wasSuspended || record.tombstones.includes(selfId))
@@ -393,8 +398,8 @@ export class RecordMachine {
     const isSettled = role === undefined ? this.#side.isUp(selfId) : role === "member" && !accusation;
     const follows = !isSettled || client.readAt === -Infinity || client.readAt < this.#doubtedAt;
     if (follows) {
-      // Read at each tick if this node has lost most of its connections. It may be taken for ended, and then has little
-      // time to object.
+      // Read the record at each tick if this node has lost most of its connections. It may be taken for ended, and then
+      // has little time to object to its removal.
       const isAlert = now < this.#doubtedAt && 2 * peers.open < table.living;
       // Read less often in a larger cluster, so that up to a hundred members make at most a hundred reads a second
       // together.
@@ -408,7 +413,8 @@ export class RecordMachine {
       client.follow(restMs, now);
       this.#wakeBy(Math.max(now + TICK_MS, client.askedAt + restMs));
     }
-    // Review more often if this node is the accuser, so that it removes members at the times that it has computed.
+    // Review more often if this node has accused missing members in the record, so that it removes them at the times
+    // that it has computed.
     const isSpeaker = accusation?.by === selfId && this.problem === undefined;
     if (follows || isBusy || now <= this.#doubtedAt) this.#wakeBy(now + (isSpeaker ? TICK_MS / 4 : TICK_MS));
     else client.rest();

@@ -22,8 +22,8 @@ import type { RecordClient, Write } from "./record-client.js";
 import { logWrite } from "./record-log.js";
 
 /**
- * How many members keep the list of members in the record up to date. They take turns by rank: each waits `POLL_MS`
- * longer than the one before it.
+ * How many members keep the list of members in the record up to date. They take turns, the leader first: each waits
+ * `POLL_MS` longer than the one before it. Further members step in only to admit joining nodes.
  */
 const LIST_WRITERS = 3;
 
@@ -61,7 +61,7 @@ export class RecordWriter {
   /**
    * Decides what this node has to write into the record now, and starts that write.
    *
-   * @param role undefined while leases decide
+   * @param role undefined while leases, and not the record, decide a partition
    * @returns whether something is left to do
    */
   act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
@@ -74,16 +74,16 @@ export class RecordWriter {
     if (role === "guest") this.succession.predecessors.forget();
     const standsAccused = isAccused(record, own.id);
     const rank = side.rank(leaderId);
-    // As a successor, end any accusation in the record. No listed node is up that could end it, and an accused
-    // successor would never admit itself.
+    // If no listed node is up and this node inherits the record (as a successor), delete any accusation in it. No
+    // member is left to do that, and an accused successor would never admit itself.
     const asSuccessor =
       role === "successor" && record.accusation ? revised(record, { accusation: undefined }) : undefined;
     const next = role === "member" ? this.dispute.next(record, rank, now) : asSuccessor;
     if (selfFencing.lacksLease && selfFencing.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
-    // After a write that removes nodes, take the lease of the formation anew. A removed node releases the lease if it
-    // is the last that has taken it.
+    // After a write that removes nodes, ask again for the lease of the formation, which shows that the cluster runs. A
+    // removed node releases the lease if it is the last that has taken it.
     if (next !== undefined)
       client.write(next, now, next.tombstones === record.tombstones ? [] : [{ kind: "retakeLease" }]);
     return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
@@ -151,8 +151,8 @@ export class RecordWriter {
   }
 
   /**
-   * Tries to write the record of a new cluster, for a node that is outside the recorded one. The node does so as the
-   * successor of the listed nodes, or as the holder of the lease of the formation.
+   * Tries to write the record of a new cluster, for a node that is outside the recorded one. The node does so if the
+   * listed nodes have gone, or if it holds the lease of the formation, which lets only one cluster form.
    */
   #found(record: ClusterRecord | undefined, now: number): boolean {
     const { own, view } = this.#context;
@@ -162,8 +162,9 @@ export class RecordWriter {
       return true;
     }
     const mayFound = view.table.lastUpNumber === 0 ? view.mayForm : this.holder.acquire(view.leaderId === own.id, now);
-    // Holding the lease under the name in the record proves nothing at first, because all members take it under that
-    // name. So wait for its time to live, within which a running cluster would take it back.
+    // Holding the lease of the formation under the name in the record does not prove at first that the old cluster has
+    // gone, because all members take it under that name. So wait for its time to live, within which a running cluster
+    // would take it back.
     const isShared = record?.arbiter === "record" && formation.heldAs === record.owner;
     this.#sharedSince = isShared ? Math.min(this.#sharedSince, now) : Infinity;
     const isAlone = !isShared || now >= this.#sharedSince + formation.lease.ttlMs;
@@ -174,8 +175,8 @@ export class RecordWriter {
   }
 
   /**
-   * While leases decide, writes a new record so that the record decides again. That waits until all members keep the
-   * record, and no side that has lost by a lease can still ask for one.
+   * Lets a cluster in which leases decide a partition return to the cluster record, by writing a new one. That waits
+   * until all members can use the record, and no side that has lost a partition can still ask for a lease.
    */
   #rebuild(record: ClusterRecord | undefined, now: number): boolean {
     const { view } = this.#context;

@@ -4,16 +4,20 @@ import { POLL_MS, RESPONSE_MS, type RecordTimes } from "../record-times.js";
 import type { RegistryHealth } from "../registry-health.js";
 
 /**
- * How many requests to the registry an accused node needs to object: a read that has just missed the accusation,
- * another read and a write. The accuser allows time for them.
+ * How many requests to the registry a node needs to object to its removal, after another node has accused it of being
+ * missing: a read that has just missed the accusation, another read and a write. The accuser allows time for them.
  */
 const OBJECTION_REQUESTS = 3;
 /**
- * An accusation counts as abandoned when its accuser has missed so many repetitions. Other nodes may then replace it.
+ * A node that accuses missing members in the record has to repeat that regularly. When it has missed so many
+ * repetitions, its accusation counts as abandoned, and other nodes may replace it.
  */
 const MISSED_BEATS = 2.5;
 
-/** What the accuser knows of an accused node, to compute when it may remove that node. */
+/**
+ * What a node knows of a missing member that it has accused in the cluster record, to compute when it may remove that
+ * member.
+ */
 export interface Suspect {
   readonly id: string;
   readonly missingSince: number;
@@ -30,16 +34,22 @@ export interface Suspect {
 interface SeenAccusation {
   readonly revision: number;
   readonly at: number;
-  /** Since when the record had held no accusation before this one. */
+  /**
+   * Since when the record had held no accusation before this one. A long time without one can shorten the wait before
+   * the removal.
+   */
   readonly calmSince: number;
   /**
-   * `RegistryHealth.failedMs` when the accusation was first seen. Later failures of the registry extend the time to
-   * object.
+   * `RegistryHealth.failedMs` when the accusation was first seen. Later failures of the registry delay the removal,
+   * because the accused node could not object meanwhile.
    */
   readonly failedMs: number;
 }
 
-/** Measures on this node's own clock how long an accusation has stood, and when an accused node may be removed. */
+/**
+ * Measures on this node's own clock how long the cluster record has named members as missing (an accusation), and when
+ * an accused node may be removed.
+ */
 export class AccusationClock {
   readonly #times: RecordTimes;
   readonly #registry: RegistryHealth;
@@ -68,7 +78,8 @@ export class AccusationClock {
   }
 
   /**
-   * Notes the accusation in a record that this node has seen, and starts the clock for each newly accused node.
+   * Notes the accusation in a record that this node has seen, and starts the wait before the removal of each newly
+   * accused node.
    *
    * @returns the ids of the nodes that are newly accused
    */
@@ -93,17 +104,17 @@ export class AccusationClock {
   }
 
   /**
-   * Whether an accused node counts as ended: it refuses connections, and has not objected. Its removal then does not
-   * wait for its instances to stop.
+   * Whether an accused node counts as ended: it refuses connections, and has not shown in the record that it runs
+   * (objected). Its removal then does not wait for its instances to stop.
    */
   isEnded({ hasEnded, id }: Pick<Suspect, "hasEnded" | "id">): boolean {
     return hasEnded && !this.#objectors.has(id);
   }
 
   /**
-   * From when an accused node can be expected to have read its accusation, so that its time to object counts. This is
-   * when this node first saw the accusation, plus the time for which the registry has failed since, plus room for the
-   * requests of an objection. Infinite if the node is not accused, or while the registry fails.
+   * From when an accused node can be expected to have read its accusation, so that its time to object to its removal
+   * counts. This is when this node first saw the accusation, plus the time for which the registry has failed since,
+   * plus room for the requests of an objection. Infinite if the node is not accused, or while the registry fails.
    */
   readableAt(nodeId: string): number {
     const { failedMs, latencyMs, worksSince } = this.#registry;
@@ -125,12 +136,12 @@ export class AccusationClock {
     // Remove no node right after an outage of the registry. The accused may notice later that the registry is back, and
     // the network may have come back with it.
     const earliest = this.#registry.worksSince + RESPONSE_MS;
-    // A node that seems to have ended gets only a short time to object: if it runs, it has lost most connections, and
-    // reads the record very often. The members of an accused majority have not, so they get longer.
+    // A node that seems to have ended gets only a short time to object to its removal: if it runs, it has lost most
+    // connections, and reads the record very often. The members of an accused majority have not, so they get longer.
     if (this.isEnded(suspect)) return Math.max(earliest, readableAt + POLL_MS + (isByMinority ? RESPONSE_MS : 0));
     const stoppedAt = removableAt(this.#times, { ...suspect, accusedAt: seen.at, calmSince: seen.calmSince });
-    // Wait twice as long if a minority accuses a node that objects. If most nodes run and no side is larger, the whole
-    // network has failed, and removing them would gain little.
+    // Wait twice as long if a minority wants to remove a node that has shown in the record that it runs. If most nodes
+    // run and no side is larger, the whole network has failed, and removing them would gain little.
     const patientUntil = missingSince + patienceMs * (isByMinority && this.#objectors.has(id) ? 2 : 1);
     const objectedAt = readableAt + (isByMinority ? confirmedMs : RESPONSE_MS);
     return Math.max(stoppedAt, patientUntil, objectedAt, earliest);
@@ -138,7 +149,8 @@ export class AccusationClock {
 
   /**
    * The time between two repetitions of this node's accusation, in milliseconds. It grows with the latency of the
-   * registry: an objection has to fit between two repetitions, or its compare-and-set would always fail.
+   * registry: an accused node's write that shows that it runs (its objection) has to fit between two repetitions, or
+   * its compare-and-set would always fail.
    */
   get beatMs(): number {
     return Math.ceil(RESPONSE_MS + 2 * OBJECTION_REQUESTS * this.#registry.usualLatencyMs);

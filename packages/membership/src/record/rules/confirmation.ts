@@ -38,7 +38,10 @@ export class Confirmation {
     this.#context = context;
   }
 
-  /** Whether the node stays suspended until members vouch for it, or the record confirms it. */
+  /**
+   * Whether this node has to keep its instances suspended, because members that it has missed (witnesses) may have
+   * removed it. That ends when they say that they have not, or a read of the record shows it.
+   */
   get needsWitnesses(): boolean {
     return this.#witnesses.size > 0;
   }
@@ -48,9 +51,10 @@ export class Confirmation {
   }
 
   /**
-   * Extends this node's confirmation if a record that it has read lists it, and does not accuse it.
+   * Extends the time for which this node may run its instances while it misses members, after a read of the record. A
+   * record that decides has to list this node, and must not accuse it of being missing.
    *
-   * @param decides false if the record shows that leases decide
+   * @param decides false if leases, and not the record, decide a partition
    * @param foundAt when the request for the record was sent. Undefined if a member has sent it, which confirms nothing
    */
   note(record: ClusterRecord | undefined, decides: boolean, foundAt: number | undefined, now: number): void {
@@ -67,17 +71,18 @@ export class Confirmation {
   }
 
   /**
-   * Notes that a member has vouched for this node (it has not removed this node), so that the member no longer keeps
-   * this node suspended. The member now waits for this node before it grants a shard, but not for ever. So only a
-   * response within `graceMs` counts.
+   * Notes that a member has said that it has not removed this node (it has vouched), so that this node no longer stays
+   * suspended because of that member. The member now waits for this node before it gives a shard to a new owner, but
+   * not for ever. So only a response within `graceMs` counts.
    */
   vouched(nodeId: string, askedAt: number, now: number): void {
     if (now - askedAt < this.#context.times.graceMs) this.#witnesses.delete(nodeId);
   }
 
   /**
-   * Asks the members that keep this node suspended (its witnesses) whether it is still a member. A witness that is gone
-   * cannot respond, so the other members are asked in turn for a record that has removed that witness.
+   * Asks the members that may have removed this node (its witnesses) whether it is still a member, so that it can
+   * resume its instances. A witness that is gone cannot respond, so the other members are asked in turn for a record
+   * that has removed that witness.
    */
   askWitnesses(record: ClusterRecord | undefined, now: number): void {
     const { emit, side } = this.#context;
@@ -96,7 +101,8 @@ export class Confirmation {
   /** Computes {@link until}, the time from which this node is suspended, from the members that are missing now. */
   review(record: ClusterRecord | undefined, decides: boolean, now: number): void {
     const { side } = this.#context;
-    // While leases decide, wait for no member to vouch for this node. Nodes without the record never do.
+    // While leases decide instead of the record, do not stay suspended until members say that they have not removed
+    // this node. Nodes without the record never say so.
     if (!decides) this.#witnesses.clear();
     // Do not suspend a node that was never up, because it owns nothing.
     this.until = side.isUp(side.selfId) ? this.#besideMissing(record, now) : Infinity;
@@ -121,20 +127,21 @@ export class Confirmation {
         isMajority: outlastsElection && !isAfterPause,
         ...confirmations,
       });
-      // Once this node is suspended, the missing member has to vouch for it, even if it seems to have ended. A member
-      // that has ended removes no node, but a new process on its machine can.
+      // Once this node is suspended, it stays so until it knows that the missing member has not removed it, even if
+      // that member seems to have ended. A member that has ended removes no node, but a new process on its machine can.
       if (until <= now && !this.#witnesses.has(id)) this.#witnesses.set(id, since + times.patienceMs - times.noticeMs);
       earliest = Math.min(earliest, until);
     }
-    // Forget a witness only if it went down before it could have removed this node.
+    // Stop waiting to hear from a member that is down only if it went down before it could have removed this node.
     for (const [id, until] of this.#witnesses) if (now < until && side.isGone(id)) this.#witnesses.delete(id);
     return this.needsWitnesses ? Math.min(earliest, now) : earliest;
   }
 
   /**
-   * Whether this node may go on for `electionMs` longer, because every possible accuser waits for this side as for a
-   * majority. A missing member counts as an accuser even if it is joining, because the other side may have admitted it.
-   * A member without a promise is of a release that would not wait.
+   * Whether this node may run its instances for `electionMs` longer without the registry, because its side is a
+   * majority, and every node that could remove it waits that much longer. A missing member counts even if it is
+   * joining, because the other side may have admitted it. A member whose entry has no `promise` is of an older release,
+   * which would not wait.
    */
   #outlastsElection(record: ClusterRecord | undefined): boolean {
     const { side } = this.#context;

@@ -41,7 +41,7 @@ export class Dispute {
   readonly #context: DisputeContext;
   /**
    * For each missing member, when this node noticed its absence. After a pause of this process, that is later than when
-   * the absence began.
+   * the absence began. The wait before the member's removal counts from this time.
    */
   #missedAt = new Map<string, number>();
   #concernedSince = Infinity;
@@ -54,8 +54,8 @@ export class Dispute {
   }
 
   /**
-   * Called when this node learns that it is accused. It may hear the other members without being heard, so it pings
-   * them all to see which of them respond.
+   * Called when this node learns that another node has accused it of being missing. It may hear the other members
+   * without being heard, so it pings them all to see which of them respond.
    */
   noteOwnAccusation(now: number): void {
     const { at, needsAck } = this.#rollCall;
@@ -85,12 +85,13 @@ export class Dispute {
         ? missing.size > 0
         : isSpeaker || standsAccused || accusations.isAbandoned || !this.#speaksForThisSide(accusation);
     this.#concernedSince = isConcerned ? Math.min(this.#concernedSince, now) : Infinity;
-    // Wait for this node's turn to accuse, and only object until then. With each `RETRY_MS` that passes without an
-    // accusation, twice as many members try to write one.
+    // Wait for this node's turn to accuse the missing members, so that the members of a side do not all write at once.
+    // Until then, only object if this node is accused itself. With each `RETRY_MS` that passes without an accusation,
+    // twice as many members try to write one.
     if (!isSpeaker && now < this.#concernedSince + RETRY_MS * Math.log2(1 + rank)) return this.#objection(record, now);
 
-    // Ping all members before this side accuses. A side that has just been cut off takes itself for the larger one
-    // until it has asked all members.
+    // Ping all members before this side accuses the missing ones in the record. A side that has just been cut off takes
+    // itself for the larger one until it has asked all members.
     const lastMissedAt = Math.max(...this.#missedAt.values());
     if (lastMissedAt > this.#rollCall.at + times.rollCallMs) this.#callRoll(standsAccused, now);
     const isCounted = now >= this.#rollCall.at + times.rollCallMs;
@@ -133,8 +134,9 @@ export class Dispute {
   }
 
   /**
-   * Returns the revision in which this accused node objects, to show that it runs. It also objects for all accused
-   * nodes that it has just heard from. Undefined if this node is not accused, or has objected already.
+   * Returns the revision of the record in which this node objects to being accused as missing, to show that it runs. It
+   * also objects for all accused nodes that it has just heard from. Undefined if this node is not accused, or has
+   * objected already.
    */
   #objection(record: ClusterRecord, now: number): ClusterRecord | undefined {
     const { side } = this.#context;
@@ -158,7 +160,8 @@ export class Dispute {
       this.#speaker(),
       ids.filter((id) => !due.includes(id)),
     );
-    // Remove nodes that only the other side has admitted. Otherwise they could accuse this side later.
+    // Also drop the nodes that only the other side of the partition has admitted. Otherwise they could remove this side
+    // later.
     const members = next.members.filter(({ id }) => table.get(id) !== undefined);
     if (due.length > 0) return without({ ...next, members }, due);
     const isSame = ids.length === Object.keys(own.accused).length && ids.every((id) => id in own.accused);
@@ -181,8 +184,8 @@ export class Dispute {
       const dueAt = accusations.dueAt(suspect);
       if (accusations.isEnded(suspect)) return now >= dueAt;
       const node = table.get(id)?.node;
-      // Dial the accused again shortly before its removal. The network may have healed, while the earlier attempt to
-      // connect still waits for its timeout.
+      // Dial the missing member again shortly before its removal. The network may have healed, while the earlier
+      // attempt to connect still waits for its timeout.
       if (node !== undefined && mayDial && now >= dueAt - RESPONSE_MS && now < dueAt) {
         this.#dialledAt = now;
         emit({ kind: "dial", to: node });

@@ -23,12 +23,14 @@ export interface EnrolmentContext {
 
 /**
  * Keeps the list of members in the record equal to the membership: adds nodes that join, and removes those that are
- * gone. If a member does not keep the record, it writes that leases decide instead.
+ * gone. If a member does not use the record, such as one of an older release, it writes that leases decide a partition
+ * instead.
  */
 export class Enrolment {
   readonly #context: EnrolmentContext;
   /**
-   * What each member has sent for its entry in the record, by its id. Null for a member that does not keep the record.
+   * What each member has sent for its entry in the record, by its id. A member can be listed only after that. Null for
+   * a member that does not use the record.
    */
   readonly #entries = new Map<string, Pick<RecordedMember, "places" | "promise"> | null>();
   readonly #askedAt = new Map<string, number>();
@@ -87,8 +89,8 @@ export class Enrolment {
   }
 
   /**
-   * How the record differs from the membership: the reachable members that it does not list, and the listed nodes that
-   * are gone.
+   * How the record differs from the membership, and so has to be updated: the reachable members that it does not list,
+   * and the listed nodes that are gone.
    */
   compare(record: ClusterRecord): { readonly unlisted: Member[]; readonly gone: string[] } {
     const { side } = this.#context;
@@ -98,7 +100,8 @@ export class Enrolment {
   }
 
   /**
-   * Brings the record's list of members up to date, or lets leases decide if a new member does not keep the record.
+   * Brings the record's list of members up to date, or lets leases decide a partition instead if a new member does not
+   * use the record.
    *
    * @returns the revision to write. Undefined if nothing can change yet, as while the new members have not sent their
    *   entries
@@ -129,8 +132,8 @@ export class Enrolment {
   }
 
   /**
-   * Whether the record lists this node without its promise, so that this node has to write its entry again. A member of
-   * an older release lists nodes in that way.
+   * Whether the record lists this node without its `promise` (what it does without the registry), so that this node has
+   * to write its entry again. A member of an older release lists nodes in that way.
    */
   lacksOwnPromise({ members }: ClusterRecord): boolean {
     return members.some(({ id, promise }) => id === this.#context.own.id && promise === undefined);
@@ -141,8 +144,8 @@ export class Enrolment {
   }
 
   /**
-   * Returns the record entries of those members that have sent theirs, and so keep the record. Asks the members that
-   * have not responded yet.
+   * Returns the entries with which members can be listed in the cluster record, for those members that have sent
+   * theirs. Asks the members that have not responded yet.
    */
   entriesOf(members: readonly Member[], now: number): RecordedMember[] {
     const { emit, view } = this.#context;

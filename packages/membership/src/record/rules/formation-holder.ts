@@ -3,8 +3,8 @@ import type { Emit, RecordView } from "../record-io.js";
 import { INTERRUPTION_MS } from "../record-times.js";
 
 /**
- * Keeps the lease of the formation while the record decides. The lease only tells new processes that a cluster runs.
- * All members take it under the name in the record, so none of them waits for its expiry.
+ * Keeps the lease of the formation while the cluster record decides partitions. The lease then tells new processes that
+ * a cluster runs. All members take it under the name in the record, so none of them waits for its expiry.
  */
 export class FormationHolder {
   readonly #lease: AcquiredLease;
@@ -21,14 +21,17 @@ export class FormationHolder {
     };
   }
 
-  /** Makes this node ask for the lease of the formation for a while, even if it is not the leader. */
+  /**
+   * Makes this node ask for the lease of the formation for a while, even if it is not the leader, so that new processes
+   * still see that a cluster runs.
+   */
   standIn(now: number): void {
     this.#standsInUntil = now + INTERRUPTION_MS;
   }
 
   /**
-   * Asks for the lease of the formation with a new request, because the registry is back. A request that was sent
-   * before may hang until its timeout, or be waiting for its backoff.
+   * Asks for the lease of the formation with a new request when the registry is back, for a lone node that is suspended
+   * without the lease. A request that was sent before may hang until its timeout, or be waiting for its backoff.
    */
   askAfresh(now: number): void {
     if (now >= this.#standsInUntil && this.#lease.standing.state !== "held") this.#lease.want(false);
@@ -36,8 +39,8 @@ export class FormationHolder {
   }
 
   /**
-   * Decides whether this member wants the lease of the formation: it keeps a lease that it holds, and asks for one if
-   * it leads or stands in for the leader.
+   * Decides whether this member wants the lease of the formation, which shows that the cluster runs: it keeps a lease
+   * that it holds, and asks for one if it leads or stands in for the leader.
    *
    * @param isSure false if this node may have been removed. It does not ask then, because it would release the lease of
    *   the winning side when it learns of its removal

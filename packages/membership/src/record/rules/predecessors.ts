@@ -18,7 +18,10 @@ export interface Predecessor {
    * then, so a refused connection proves that the node has ended.
    */
   readonly isNeighbour: boolean;
-  /** What the last dial has found at the address of the listed node. Undefined until a dial has ended. */
+  /**
+   * What the last dial has found at the address of the listed node. It tells whether that node runs or has ended.
+   * Undefined until that is first known.
+   */
   presence: Presence | undefined;
   missingSince: number;
   dialledAt: number;
@@ -66,8 +69,8 @@ export class Predecessors {
     for (const each of this.#all.values()) {
       const { member } = each;
       const successor = side.table.livingAt(member)?.node;
-      // A listed node with this node's own address has been replaced only if it is a neighbour. Two machines may
-      // advertise the same address by mistake, such as that of loopback.
+      // Take a listed node with this node's own address for replaced only if it ran in the same network namespace. Two
+      // machines may advertise the same address by mistake, such as that of loopback.
       if (addressKey(member) === addressKey(own)) each.presence = each.isNeighbour ? "replaced" : "silent";
       else if (side.isGone(member.id) || (successor && successor.id !== member.id)) each.presence = "replaced";
       else if (each.presence !== "replaced" && !each.isDialling && now >= each.dialledAt + POLL_MS) {
@@ -126,8 +129,9 @@ export function hasEnded({ isNeighbour, presence }: Predecessor): boolean {
 }
 
 /**
- * Whether a listed node has had the chance to let this node join, and has not done so. An open dial gets `RESPONSE_MS`,
- * because the listed node may have to ask its database first.
+ * Whether a listed node has had the chance to let this node join, and has not done so. Until then, a new process does
+ * not conclude from a free lease that the cluster has gone. An open dial gets `RESPONSE_MS`, because the listed node
+ * may have to ask its database first.
  */
 export function isTried({ dialledAt, isDialling, presence }: Predecessor, now: number): boolean {
   return presence === undefined ? isDialling && now >= dialledAt + RESPONSE_MS : presence !== "joined";

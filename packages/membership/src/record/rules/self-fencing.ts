@@ -13,7 +13,7 @@ export interface SelfFencingContext {
 }
 
 /**
- * Suspends this node's instances when it has not read the record for a while, if the node has promised that (see
+ * Suspends this node's instances when it has not read the record for a while, if the node is set to do so (see
  * `settings.withoutRegistry`). Such a node cannot tell an outage of the registry from being cut off, and its platform
  * may have replaced it. `one-instance.ts` says why the successor waits long enough.
  */
@@ -24,10 +24,14 @@ export class SelfFencing {
    */
   until = Infinity;
   /**
-   * Whether this node has suspended itself, because no read has renewed its permission, or it {@link lacksLease}.
+   * Whether this node has suspended itself, because it has not read the record for too long (a record that accuses it
+   * does not count), or it {@link lacksLease}.
    */
   hasLapsed = false;
-  /** Whether this node is the only node of its cluster, and is suspended until it holds the lease of the formation. */
+  /**
+   * Whether this node is the only node of its cluster, and is suspended until it holds the lease of the formation.
+   * While that lease is free, a new process may take this node's place.
+   */
   lacksLease = false;
   readonly #context: SelfFencingContext;
   #renewedAt = -Infinity;
@@ -59,8 +63,9 @@ export class SelfFencing {
   }
 
   /**
-   * Renews this node's permission to run its instances after a read of the record, unless the record accuses it. A new
-   * node has that permission before it is listed, because a successor can accuse only a listed node.
+   * Renews this node's permission to run its instances after a read of the record, unless the record accuses it of
+   * being missing. A new node has that permission before it is listed, because a process that wants to replace the
+   * cluster can accuse only listed nodes.
    */
   note(record: ClusterRecord | undefined, foundAt: number): void {
     if (!isAccused(record, this.#context.own.id)) this.#renewedAt = Math.max(this.#renewedAt, foundAt);

@@ -18,7 +18,8 @@ import {
 
 /**
  * After an outage of the registry, a running cluster needs this long to reach it and to take its lease again. A new
- * process that relies on the cluster's promise does not take over before then.
+ * process does not take the cluster's place before then, unless it has other evidence than the cluster's silence in the
+ * record. In milliseconds.
  */
 const RETURN_MS = INTERRUPTION_MS + RESPONSE_MS;
 
@@ -29,26 +30,36 @@ export interface SuccessionContext extends PredecessorsContext {
 }
 
 /**
- * Lets a new process take the record from a cluster that has gone. The process accuses all listed nodes, and a cluster
- * that runs ends the accusation. But that cluster has to be reading the record, so the process needs one of these:
+ * Lets a new process take the record from a cluster that has gone. The process writes into the record that it misses
+ * all listed nodes (an accusation), and a cluster that runs deletes that. But that cluster has to be reading the
+ * record, so the process needs one of these:
  *
  * - **Proof** that a listed node has ended. Any survivor misses that node, and follows the record.
- * - **A promise** of all listed nodes to read the record at rest.
+ * - **A promise** of all listed nodes to read the record even while nothing happens.
  *
  * Without either, the process waits for the lease of the formation, and accuses no node.
  */
 export class Succession {
   readonly predecessors: Predecessors;
-  /** Whether this node has seen the last member of the recorded cluster leave, so that the record lists no node. */
+  /**
+   * Whether this node has seen the last member of the recorded cluster leave, so that the record lists no node. This
+   * node then has no cluster to wait for.
+   */
   hasSeenLastLeave = false;
   readonly #context: SuccessionContext;
   /**
    * The last revision of the record that this node has seen. A change can show that the recorded cluster still runs.
    */
   #revision: number | undefined;
-  /** Since when this node has been outside the recorded cluster. */
+  /**
+   * Since when this node has been outside the cluster that the record lists. It first gets some time to join, before it
+   * tries to take that cluster's place.
+   */
   #outsideSince: number | undefined;
-  /** When this node last saw that the recorded cluster has written the record, and so runs. */
+  /**
+   * When this node last saw that the recorded cluster has written the record, and so runs. This node then waits before
+   * it tries again to take that cluster's place.
+   */
   #aliveAt = -Infinity;
   #hasAccusedWithLease = false;
   /**
@@ -100,7 +111,7 @@ export class Succession {
 
   /**
    * What this node waits for before it can join or replace the recorded cluster, as a sentence for the user. Undefined
-   * unless the listed nodes have made a promise.
+   * if this node is not trying to, or the record lists no node, or one of an older release (without a `promise`).
    */
   describe(record: ClusterRecord | undefined, now: number): string | undefined {
     const promise = promiseOf(record);
@@ -121,8 +132,8 @@ export class Succession {
   }
 
   /**
-   * Takes the next step towards replacing the recorded cluster: dials its nodes, accuses them, and founds a new cluster
-   * when the wait is over.
+   * Takes the next step towards replacing the recorded cluster: dials its nodes, accuses them in the record of being
+   * missing, and founds a new cluster when the wait is over.
    *
    * @param leaseOwner the name under which this node holds the lease of the formation, if it may form a cluster by that
    * @returns the revision to write. Undefined if there is nothing to write
@@ -137,13 +148,14 @@ export class Succession {
     if (all.some(({ presence }) => presence === "joined")) return undefined;
 
     const promise = promiseOf(record);
-    // Rely on a free lease only after each listed node has been tried. A cluster that has lost its database has lost
-    // the lease, too, and can still let this node join.
+    // Conclude from a free lease of the formation that the cluster has gone only after each listed node has been
+    // dialled. A cluster that has lost its database has lost the lease, too, and can still let this node join.
     const isLeaseFree = hasLease && all.every((each) => isTried(each, now) && (promise === undefined || !runs(each)));
     const byProof = this.#dueByProof(record, all);
     const byPromise = promise && this.#dueByPromise(record, all, promise, isLeaseFree);
-    // A free lease alone is enough if the listed nodes have promised nothing, or have refused this process. A refused
-    // process only has to know when to end, and an end that comes too early does no harm.
+    // Go by a free lease of the formation alone to conclude that the cluster has gone, if its nodes have not all
+    // promised to read the record regularly, or have refused this process. A refused process only has to know when to
+    // end, and an end that comes too early does no harm.
     const isByLease = isLeaseFree && (promise === undefined || this.#isRefused);
     this.#dueAt = Math.min(byProof ?? Infinity, byPromise ?? Infinity);
     const ids = all.map(({ member }) => member.id);
@@ -161,16 +173,16 @@ export class Succession {
     }
     const isAccusing = isBySuccessor(accusation) && ids.every((id) => isAccused(record, id));
     this.#hasAccusedWithLease = isAccusing && hasLease;
-    // Delay the accusation, so that a node that is about to join does not disturb the cluster. A node that cannot join
-    // a running cluster accuses it only now and then.
+    // Wait before accusing the listed nodes of being missing, so that a node that is about to join does not disturb the
+    // cluster. A node that cannot join a running cluster accuses it only now and then.
     const askAt = Math.max(this.#outsideSince + RESPONSE_MS, this.#aliveAt + (promise?.withinMs ?? Infinity));
     const asks = byProof !== undefined || (promise !== undefined && (hasLease || now >= askAt));
     return asks && !isAccusing ? accusing(record, { by: own.id, size: 0, oldest: 0, beatMs: 0 }, ids) : undefined;
   }
 
   /**
-   * Whether a cluster that ran has refused this process. A refusal alone does not show that: another program may have
-   * got the address of a listed node.
+   * Whether a cluster that ran has refused this process. A failed handshake alone does not show that: another program
+   * may have got the address of a listed node. A refused process ends instead of forming the next cluster.
    */
   get #isRefused(): boolean {
     return this.#aliveAt > -Infinity && this.#context.view.wasRefused;
@@ -183,8 +195,8 @@ export class Succession {
   #dueByProof(record: ClusterRecord, all: readonly Predecessor[]): number | undefined {
     if (!all.some(hasEnded) || all.some(runs)) return undefined;
     const open = all.filter((each) => !hasEnded(each) && each.presence !== "replaced");
-    // The proof is not enough if most listed nodes are silent. They may be a majority, which goes on without a
-    // confirmation if all members that it misses have ended.
+    // The proof is not enough if most listed nodes are silent. They may be a majority, which goes on without reading
+    // the record if all members that it misses have ended.
     if (2 * open.filter((each) => !seemsEnded(each)).length > record.members.length) return undefined;
     const dueAt = (each: Predecessor) => {
       const { member, missingSince } = each;
@@ -214,8 +226,9 @@ export class Succession {
 }
 
 /**
- * How long a new process leaves its accusation standing before it replaces a cluster that has made this promise. A
- * cluster that goes on without the registry never stops, so it only gets twice the time to reach the registry again.
+ * How long a new process leaves its accusation standing in the record before it takes the place of the listed nodes, by
+ * what they have promised to do without the registry. A cluster that goes on without the registry never stops, so it
+ * only gets twice the time to reach the registry again.
  */
 function waitMs({ suspends, withinMs }: ClusterPromise): number {
   return suspends ? withinMs : 2 * withinMs;
