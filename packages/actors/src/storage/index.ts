@@ -1,4 +1,7 @@
-/** Tier 2: the stored state of actors. This file lists all that the higher tiers use of it. */
+/**
+ * The stored state of actors. This file exports all that the layers above it (this is tier 2), such as sharding, may
+ * use.
+ */
 
 export type { ShardStorage } from "./alarms/alarmed-type.js";
 export { type PackedAlarms, ShardAlarms } from "./alarms/shard-alarms.js";

@@ -29,7 +29,8 @@ export function inspectSections(
   const sections = from instanceof Contents ? from.sections : Sections.of(from);
   if (sections === undefined) return {};
   const { receipts } = sections;
-  // List only the backlogs without a channel. The other backlogs count as part of their channels.
+  // Show an overflow list of sends (backlog) as a list only if its receiver has no queue in the record. Otherwise its
+  // length is reported with that queue.
   const backlogs = sections.backlogs.filter((address) => !sections.sends.sealedOf(address)).slice(0, MAX_RECEIVERS);
   const lists = [...sections.listNames.sort(), ...backlogs.map(backlogOf)].map((name) => {
     const { end, firstPage, nextPage, start } = sections.lists.now.get(name) as ListHead;

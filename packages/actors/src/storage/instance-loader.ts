@@ -82,7 +82,7 @@ export class InstanceLoader {
 
   /**
    * Resumes the background work of a loaded instance, such as undelivered sends. Waits while the store is read-only,
-   * because a send or a sweep would write, and so stop each instance as soon as it starts.
+   * because that work would write, and the refused write would stop each instance as soon as it starts.
    */
   async #resumeSections(instance: StoredInstance): Promise<void> {
     if (instance.queue?.isReadOnly) await instance.queue.available();

@@ -11,7 +11,10 @@ export interface JobLockContext {
   readonly name: string;
   /** Whether the job has work in progress. Another cluster that asks for the job's lock then waits a little. */
   readonly isBusy: () => boolean;
-  /** Whether the job can move back to this node without interrupting another node. */
+  /**
+   * Whether the job can move back to this node, after the node had given it away, without interrupting a run on another
+   * node.
+   */
   readonly mayReturn: () => boolean;
 }
 

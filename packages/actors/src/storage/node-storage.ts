@@ -15,7 +15,7 @@ import { Witnesses } from "./session/witnesses.js";
 
 /**
  * The default of `maxLiveBytes`, the memory for the states of running actors, as a share of the heap. It is small
- * because the reserve can take as much again, and a commit copies the states.
+ * because entities that other entities wait for can take as much again, and a commit copies the states.
  */
 const SHARE_OF_HEAP = 1 / 8;
 
@@ -34,11 +34,14 @@ declare module "../kernel/index.js" {
 export interface NodeAlarms {
   explain(): AlarmsExplanation | undefined;
   /**
-   * Makes the type keep listing its alarms in the store, because it may have missed some. That is the case when a
-   * member is down without having left: its last commits may still arrive, or it may go on behind a partition.
+   * Makes the type keep listing its alarms in the store, because it may have missed some. For example, the store has
+   * gone back in time, or a member is down without having left and its last commits may still arrive.
    */
   doubt(): void;
-  /** Receives an alarm that another node has found in the store for a key of this node. It may be of another type. */
+  /**
+   * Receives an alarm that another node has found in the store for a key of this node, so that it fires here. Each type
+   * gets all such alarms, and ignores those of other types.
+   */
   listed?(alarm: StrayAlarm): void;
 }
 
@@ -85,8 +88,8 @@ export class NodeStorage {
   }
 
   /**
-   * Says why the node cannot use one of its stores, if a person has to act to mend that. An idle node may know that
-   * only at the next call.
+   * For the readiness probe: says why the node cannot use one of its stores, if a person has to act to mend that. An
+   * idle node may know that only at the next call.
    */
   static probe(services: ActorServices): string | undefined {
     const storage = services.shared.storageInUse;
@@ -120,8 +123,9 @@ export class NodeStorage {
   }
 
   /**
-   * @internal Whether this node is cordoned for any type: it is starved or lacks its store, and has left the keys to
-   * other hosts.
+   * @internal
+   * Whether this node has left the keys of any type to other hosts, because its event loop was blocked nearly all the
+   * time, or it could not reach the store.
    */
   get isResting(): boolean {
     return [...this.#sessions.values()].some(({ aside }) => aside.size > 0);
@@ -133,7 +137,10 @@ export class NodeStorage {
     for (const session of this.#sessions.values()) session.stop();
   }
 
-  /** An id that no node has made before. The id of this node is random for each process. */
+  /**
+   * Makes an id that is unique among all nodes, as for a queue of sends. It begins with this node's id, which is random
+   * for each process.
+   */
   newId(): string {
     return this.#services.node.self.id + (this.#ids++).toString(36);
   }
@@ -172,7 +179,10 @@ export class NodeStorage {
     return { queue: this.queueOf(store), tenancy: this.sessionOf(store) };
   }
 
-  /** How long the node should begin no work of its own, because it has just woken from a pause. */
+  /**
+   * How long alarms should still wait because the process has just woken from a pause, in which its keys may have
+   * moved. In milliseconds.
+   */
   quietMs(): number {
     return this.#quiet.remainingMs();
   }

@@ -67,7 +67,7 @@ function repairPending({ sends }: Sections, { id, now, repair }: Request): Pendi
 /**
  * Drops the oldest send of a channel (the queue of sends to one receiver). The later sends keep their numbers, and the
  * receiver goes on after `done`. An empty channel is removed without telling the receiver, which may be gone for good.
- * As after an erasure, the cursor that stays in the receiver's record stops late copies.
+ * The receiver's record keeps the number of the last send that it has handled, and that stops late copies.
  */
 function withoutHead({ done, id, queue }: Channel): Channel | undefined {
   return queue.length > 1 ? { id, done: done + 1, queue: queue.slice(1) } : undefined;

@@ -4,8 +4,8 @@ import type { LockOwner } from "./session/shard-lock.js";
 import type { StorageHost } from "./session/vitals.js";
 
 /**
- * How long the methods in progress may go on after this node was cordoned (it cannot use its store), in milliseconds.
- * Their instances are then given up.
+ * How long the methods in progress may go on after this node has left its keys to other hosts because it cannot use its
+ * store, in milliseconds. Their instances are then given up.
  */
 const HALT_AFTER_MS = 5_000;
 
@@ -66,8 +66,8 @@ export class TypeLocks implements LockOwner {
   standAside(isAside: boolean): void {
     const { services, slots: shards, type } = this.#group;
     if (isAside) {
-      // Drop the instances at once, because this node is cordoned (it cannot use its store). Streams and slow methods
-      // would delay the move, and their results are lost anyway.
+      // Drop the instances at once, because this node cannot use its store and leaves the keys to other hosts. Streams
+      // and slow methods would delay the move, and their results are lost anyway.
       for (const number of shards.keys()) this.lost(number);
       this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
     }

@@ -38,7 +38,10 @@ export class TypeTasks {
     );
   }
 
-  /** Keeps the tasks of an instance from beginning for a moment, if its shard is about to move. */
+  /**
+   * Keeps the tasks of an instance from beginning for a moment if its shard is about to move, so that the next owner
+   * runs them instead.
+   */
   holdForMove(instance: AlarmedInstance, onRelease: () => void): void {
     const { contents, name } = instance;
     if (!this.#isUsed || contents.holdsTasks || !this.#group.tasks.holdsTask(name)) return;

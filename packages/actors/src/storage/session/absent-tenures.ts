@@ -4,16 +4,21 @@ import { RENEW_MS } from "./one-writer.js";
 import type { OtherTenures } from "./other-tenures.js";
 import { nodeIdOf } from "./tenure-records.js";
 
-/** The time between two reviews of the tenures of absent nodes, in milliseconds. Most reviews make no request. */
+/**
+ * How often this node checks whether the session leases of missing nodes can be revoked, in milliseconds. Most checks
+ * make no request.
+ */
 const REVIEW_MS = 200;
 /**
- * How often this node tries to revoke the tenure of a node that is gone. If the tenure is still renewed after that,
- * this node leaves it alone.
+ * How often this node tries to revoke the session lease of a node that is gone. If the lease is still renewed after
+ * that, this node leaves it alone.
  */
 const MAX_ATTEMPTS = 5;
 
 interface Followed {
-  /** When this node next tries to revoke the tenure, provided that the node of the tenure is gone by then. */
+  /**
+   * When this node next tries to revoke the session lease of a missing node, provided that the node is gone by then.
+   */
   dueAt: number;
   attempts: number;
 }
@@ -73,8 +78,8 @@ export class AbsentTenures {
   }
 
   /**
-   * Sorts the followed tenures into those to watch (`absent`) and those to revoke now (`gone`). Stops following the
-   * nodes that are back, and the nodes that may go on as another cluster.
+   * Sorts the session leases of missing nodes into those to watch (`absent`) and those to revoke now (`gone`). Stops
+   * following the nodes that are back, and the nodes that may go on as another cluster.
    */
   #sort(now: number): { absent: string[]; gone: string[] } {
     const { guard, self, standing } = this.#context.node;

@@ -2,8 +2,8 @@ import type { StoredRecord } from "@rollcall/core/store";
 import type { LockWrite } from "./shard-lock.js";
 
 /**
- * The most early loads that may wait for the lock of their shard at a time. They need a limit of their own, because
- * `maxLiveBytes` does not count their records yet.
+ * The most records that may be loaded while the locks of their shards are still being written. They need a limit of
+ * their own, because the memory limit `maxLiveBytes` does not count them yet.
  */
 const MAX_OPEN = 32;
 
@@ -41,8 +41,8 @@ export class EarlyLoads {
     this.#open++;
     const [record, isLocked] = await Promise.all([load(), isApplied.finally(() => this.#open--)]);
     if (!isLocked) return undefined;
-    // A missing record can only be created while the shard's lock, its guard, has a given version. This load may have
-    // read the lock before the lock's commit, so correct the version to the one after the commit.
+    // The write that creates a missing record succeeds only if the shard's lock still has the version in `guard`. This
+    // load may have read the lock before the lock's commit, so correct the version to the one after the commit.
     return record.guard?.version === version ? { ...record, guard: { ...record.guard, version: version + 1 } } : record;
   }
 }

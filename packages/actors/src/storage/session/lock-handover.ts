@@ -2,19 +2,22 @@ import type { ActorServices } from "../../kernel/index.js";
 import { nodeIdOf } from "./tenure-records.js";
 
 const TOPIC = "$locks";
-/** How long the next owner of shards waits for the previous owner to cede their locks, in milliseconds. */
+/**
+ * How long the next owner of shards waits for the previous owner to hand over their locks, in milliseconds. After that,
+ * it waits for the release in the store.
+ */
 const RESPONSE_MS = 250;
 
 /**
- * Asks a member to cede the locks of shards (`keys`). The next owner of the shards sends it after it has loaded the
- * locks, and has found that they name the member's `tenure`.
+ * Asks a member to hand over the locks of shards (`keys`) that have moved. The next owner of the shards sends it after
+ * it has loaded the locks, and has found that they name the member's session lease (`tenure`).
  */
 export interface LockRequest {
   readonly tenure: string;
   readonly keys: readonly string[];
   /**
    * How long the next owner took to load the locks, in milliseconds. The holder derives from it how long to leave the
-   * records of the locks alone.
+   * records of the locks alone, so that it does not disturb the next owner's commit.
    */
   readonly latencyMs: number;
 }

@@ -18,7 +18,7 @@ const WIDELY_USED = { share: 1 / 8, least: 16 };
  */
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
-  /** For each type that locks ahead, the shards that it has not tried to lock yet. */
+  /** For each type that locks its shards before actors need them, the shards that it has not tried to lock yet. */
   readonly #due = new Map<LockOwner, number[]>();
 
   get isDue(): boolean {
@@ -31,7 +31,8 @@ export class LocksAhead {
   }
 
   /**
-   * Counts an actor that has to wait for a lock. After enough such waits, its type begins to lock ahead.
+   * Counts an actor that has to wait for a shard lock. After enough such waits, its type locks its other shards in
+   * advance.
    *
    * @param types the number of types that use the store
    */

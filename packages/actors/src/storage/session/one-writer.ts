@@ -46,52 +46,74 @@
  *    not know that its record is gone. See `OtherTenures`.
  */
 
-/** The time between two renewals of a node's tenure, in milliseconds. */
+/** The time between two renewals of a node's session lease, which keeps its shard locks valid. In milliseconds. */
 export const RENEW_MS = 600;
 /**
- * The least and the most time for which a node trusts one renewal, in milliseconds. It adapts to the store's latency.
+ * The least and the most time for which one renewal of the session lease lets a node act on its records, in
+ * milliseconds. The time adapts to the store's latency.
  */
 export const TRUST_MS = Object.freeze({ least: 850, most: 15_000 });
 
 /**
- * A successor waits this many times the holder's trust before it takes a lock, because the clocks of the two nodes may
- * each be off by 1 %, or a little more.
+ * Before a node takes the locks of another node, it waits this many times as long as that node's lease is valid,
+ * because the clocks of the two nodes may each be off by 1 %, or a little more.
  */
 export const DRIFT = 1.04;
 
 /**
- * The least wait before a successor revokes the tenure of a member, or of a node that was seen to renew, in
+ * The least wait before a node revokes the session lease of a member, or of another node that was seen to renew it, in
  * milliseconds. Such a node is more likely to be busy than dead.
  */
 export const BUSY_MS = 5_000;
 
-/** What a node knows of the tenure of another node, to compute when it may revoke that tenure. */
+/**
+ * What a node knows of the session lease of another node, to compute when it may revoke that lease and take the locks.
+ */
 export interface ViewOfSuccessor {
   readonly record: { readonly trustMs: number };
-  /** When this node first saw the latest renewal, on its own clock. */
+  /**
+   * When this node first saw the latest renewal of the lease, on its own clock. The wait for the expiry counts from
+   * then.
+   */
   readonly since: number;
-  /** Whether the tenure's record was read for a shard while its node was no member of this cluster. */
+  /**
+   * Whether the lease was read for a shard while its node was no member of this cluster. Such a node is probably dead,
+   * so the wait is shorter.
+   */
   readonly isForeign: boolean;
-  /** Whether such a foreign tenure was renewed after that, which shows that its node runs in another cluster. */
+  /**
+   * Whether the lease of a node that is no member was renewed since, which shows that the node runs in another cluster.
+   */
   readonly isRival: boolean;
 }
 
-/** Until when the holder may act after the store has confirmed a renewal. */
+/**
+ * Until when a node may act on the records of its locked shards, after the store has confirmed a renewal of its session
+ * lease.
+ */
 export function trustedUntil(sentAt: number, trustMs: number): number {
   return sentAt + trustMs;
 }
 
-/** From when a successor may revoke a tenure whose record has not changed. */
+/**
+ * From when a node may revoke another node's session lease and take its locks, if the lease is not renewed until then.
+ */
 export function revocableAt({ isForeign, isRival, record, since }: ViewOfSuccessor): number {
   return since + Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
 }
 
-/** Until when the holder may act without the store, if all members have promised since `askedAt` to take no shard. */
+/**
+ * Until when a node may go on serving reads in an outage of the store, if all members have told it since `askedAt` that
+ * they take none of its shards.
+ */
 export function vouchedUntil(askedAt: number): number {
   return askedAt + TRUST_MS.least;
 }
 
-/** From when a member's promise no longer keeps it from taking a shard of the holder. */
+/**
+ * From when a node may take the shards of a member again, after it has told the member at `promisedAt` that it takes
+ * none.
+ */
 export function promiseEndsAt(promisedAt: number): number {
   return promisedAt + DRIFT * TRUST_MS.least;
 }

@@ -3,13 +3,19 @@ import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { BUSY_MS, DRIFT, promiseEndsAt, RENEW_MS, revocableAt, type ViewOfSuccessor } from "./one-writer.js";
 import { type EndedTerm, type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
 
-/** The most tenures that each map of `OtherTenures` remembers. It bounds the memory as nodes come and go. */
+/**
+ * The most session leases of other nodes that each map of `OtherTenures` remembers. It bounds the memory as nodes come
+ * and go.
+ */
 const REMEMBERED = 2_000;
-/** The most shards that the tenure record of a node can list as asked for by another cluster. */
+/**
+ * The most shards that another cluster can ask of a node at a time. It bounds the size of that node's lease record,
+ * which lists them.
+ */
 const MAX_ASKED = 5_000;
 
 /**
- * What this node has last read in the tenure record of another node, and when. It tells when the tenure may be revoked.
+ * What this node has last read in the session lease of another node, and when. It tells when the lease may be revoked.
  */
 interface Sighting extends ViewOfSuccessor {
   readonly record: TenureRecord;
@@ -17,7 +23,8 @@ interface Sighting extends ViewOfSuccessor {
 }
 
 /**
- * Whether the node that a shard's lock names still holds the lock. If its term is `over`, this node may take the lock.
+ * Whether the node that a shard's lock names still holds the lock. With `over`, the lease under which it took the lock
+ * has ended, and this node may take the lock.
  */
 export type Standing =
   | { readonly kind: "over" }
@@ -27,8 +34,8 @@ export type Standing =
    */
   | { readonly kind: "unknown"; readonly node: string; readonly expiresAt: number }
   /**
-   * The holder is a running node of another cluster: it renews its tenure. `side` is the number of members that it
-   * reaches.
+   * The holder is a running node of another cluster: it renews its session lease. `side` is the number of members that
+   * it reaches, which decides which cluster gets the shard.
    */
   | { readonly kind: "rival"; readonly node: string; readonly side: number };
 
@@ -36,8 +43,8 @@ export interface OtherTenuresContext {
   readonly node: Pick<ActorRuntimeContext, "clock" | "standing"> & Partial<Pick<ActorRuntimeContext, "hasLeft">>;
   readonly records: Records<TenureRecord>;
   /**
-   * When this node last promised a member to take no shard of a lock owner, so that the member could go on without
-   * renewing its tenure. See `Witnesses`.
+   * When this node last told a member that it will take no shard of a type for a moment, so that the member could go on
+   * serving reads in an outage of the store. See `Witnesses`.
    */
   readonly promisedAt: (nodeId: string, owner: string) => number;
   readonly onRival: (node: string) => void;
@@ -48,20 +55,23 @@ export interface OtherTenuresContext {
  * node can take their locks. `one-writer.ts` says when that is safe.
  */
 export class OtherTenures {
-  /** @internal When this node last found that the tenure of another node had expired, as it does after a crash. */
+  /**
+   * @internal
+   * When this node last found that the session lease of another node had expired, as it does after a crash.
+   */
   expiredAt = -Infinity;
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
   /**
-   * For each tenure, the number of the term that this node has last seen in its record. Unlike a sighting, the entry
-   * stays when the record is gone.
+   * For the session lease of each other node, the number of the period (term) that this node has last seen in it. It
+   * tells whether a lock dates from the holder's last period, so the entry stays when the lease is gone.
    */
   readonly #lastTerms = new Map<string, number>();
   readonly #ended = new Map<string, EndedTerm>();
   /**
-   * The terms of former members whose tenure records are known to be gone. A lock that still names such a term can be
-   * judged without reading the tenure again.
+   * The session leases of former members that are known to be gone from the store, each with the period (term) that a
+   * lock has named. Further locks of that term can be judged without reading the lease again.
    */
   readonly #gone = new Map<string, number>();
 
@@ -70,8 +80,8 @@ export class OtherTenures {
   }
 
   /**
-   * Reads the tenures of nodes whose shards may soon be needed, so that the wait for their expiry begins now. Skips a
-   * tenure that was watched within `atMostEveryMs`. Rejects if the request fails.
+   * Reads the session leases of nodes whose shards may soon be needed, so that the wait for their expiry begins now.
+   * Skips a lease that was watched within `atMostEveryMs`. Rejects if the request fails.
    */
   async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
     const due = tenures.filter((tenure) => this.#now() - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
@@ -85,15 +95,19 @@ export class OtherTenures {
     }
   }
 
-  /** @internal Notes that a member no longer trusts a term, so that the term can be revoked at once. */
+  /**
+   * @internal
+   * Notes that a member has given up its session lease, so that the lease can be revoked without waiting for its
+   * expiry.
+   */
   noteEnded(ended: EndedTerm): void {
     if (this.#ended.size >= REMEMBERED) this.#ended.clear();
     this.#ended.set(ended.tenure, ended);
   }
 
   /**
-   * Makes the next {@link watch} read the record of a tenure, however recent the last read is. Also forgets the last
-   * term that was seen in the record.
+   * Makes the next {@link watch} read another node's session lease, however recent the last read is. Also forgets the
+   * period (term) that was last seen in the lease, which may be out of date.
    */
   unwatch(tenure: string): void {
     this.#watchedAt.delete(tenure);
@@ -102,19 +116,19 @@ export class OtherTenures {
 
   /**
    * @internal
-   * Whether a lock names the term that its holder still had when the holder went missing. Only such a lock may be
-   * inherited: a node gives back the locks of the shards that leave it only during a term. So a lock of an earlier term
-   * can name a node that has long ceased to run the shard.
+   * Whether a lock dates from the period (term) of the session lease that its holder was in when it went missing. Only
+   * such a lock shows who has run the shard last. A node does not remove the locks of its earlier terms, so these can
+   * name a node that has long ceased to run the shard.
    */
   isLastTerm({ tenure, term }: Holder): boolean {
     return this.#lastTerms.get(tenure) === term;
   }
 
   /**
-   * Revokes the expired tenures of nodes that are gone, before any of their shards is needed. If a revocation is
-   * fenced, another node is doing the same.
+   * Revokes the expired session leases of nodes that are gone, so that their shards can be locked without a wait later.
+   * A revocation that is fenced is not repeated, because another node is usually doing the same.
    *
-   * @returns when each tenure that is still valid expires. Tenures of another cluster are left out
+   * @returns when each lease that is still valid expires. Leases of another cluster are left out
    */
   async retire(tenures: readonly string[]): Promise<Map<string, number>> {
     const seen = await this.#look(tenures.filter((tenure) => this.#sightings.get(tenure)?.isRival !== true));
@@ -128,8 +142,8 @@ export class OtherTenures {
   }
 
   /**
-   * Restarts the waits for the expiry of all other tenures. Called after a request of this node has failed, because the
-   * other nodes may not have been able to renew either.
+   * Restarts the waits for the expiry of the other nodes' session leases. Called after a request of this node has
+   * failed, because the other nodes may not have been able to renew either.
    */
   forget(): void {
     this.#sightings.clear();
@@ -137,10 +151,10 @@ export class OtherTenures {
   }
 
   /**
-   * Finds out whether the nodes that locks name still hold them: reads their tenures, and revokes those that have
-   * expired. The `holders` have to come from locks that were read before this call.
+   * Finds out whether the nodes that shard locks name still hold them: reads their session leases, and revokes those
+   * that have expired. The `holders` have to come from locks that were read before this call.
    *
-   * @returns a function that gives the standing of a holder, and throws if the holder's tenure record cannot be read
+   * @returns a function that gives the result for one holder, and throws if the holder's lease cannot be read
    */
   async judge(holders: readonly Holder[]): Promise<(holder: Holder, owner: string) => Standing> {
     const { records } = this.#context;
@@ -180,8 +194,8 @@ export class OtherTenures {
   }
 
   /**
-   * Asks a node of another cluster to give shards back, by writing their keys into that node's tenure record. The node
-   * finds them with its next renewal.
+   * Asks a node of another cluster to give shards back, by writing their keys into the record of that node's session
+   * lease. The node finds them with its next renewal.
    */
   async ask({ tenure, term }: Holder, shards: readonly string[]): Promise<void> {
     const { records } = this.#context;
@@ -206,8 +220,8 @@ export class OtherTenures {
   }
 
   /**
-   * When this node may read the tenure record of another node again. If the store lacks `peek`, a read fences the
-   * holder's next renewal, so the holder must get the time for two requests between two reads.
+   * When this node may read the session lease of another node again. If the store lacks `peek`, a read makes the
+   * holder's next renewal fail, so the holder must get the time for two requests between two reads.
    */
   #nextReadAt({ isRival, readAt, record }: Sighting): number {
     return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
@@ -245,8 +259,8 @@ export class OtherTenures {
 
   #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
-      // The holder's term is gone from the store. But this node may have promised the holder to take no shard, and has
-      // to wait until that promise ends.
+      // The lease under which the lock was taken is gone from the store. But the holder may not know that, and may rely
+      // on this node's word that it takes no shard during an outage. Wait until that word has run out.
       const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), owner));
       return expiresAt <= this.#now() ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
@@ -256,10 +270,10 @@ export class OtherTenures {
   }
 
   /**
-   * Revokes expired tenures: removes their records unless they were renewed meanwhile, so that no later renewal
-   * succeeds.
+   * Revokes the expired session leases of other nodes, so that their locks can be taken: removes each record unless it
+   * was renewed meanwhile. No later renewal of such a lease succeeds.
    *
-   * @returns the keys of the tenures whose records are gone
+   * @returns the keys of the leases whose records are gone
    */
   async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
     if (expired.length === 0) return [];

@@ -9,29 +9,34 @@ export type PermitState = "valid" | "waiting" | "lost";
 
 export interface PermitWaiter {
   /**
-   * Called when the permit's state is no longer `waiting`, so that the calls and outputs that wait can go on or fail.
+   * Called when the wait for a late renewal of the session lease is over, so that the waiting calls and results can go
+   * on or fail.
    */
   termChanged(): void;
 }
 
 /**
- * The one answer to "does the store agree that this node acts on a record?". The identity of the database, the lock of
- * the shard, the tenure and the promises of witnesses are all behind it.
+ * Tells an actor whether it may still act on the record that it has loaded, because no other node can have loaded it
+ * since. This one check stands for the right database, the lock of the shard, and the session lease, which the other
+ * members can extend in an outage of the store.
  */
 export interface Permit {
   state(): PermitState;
-  /** Why the permit is not valid, as part of a sentence for an error message. */
+  /** Why the actor may not act on its record at present, as part of a sentence for an error message. */
   readonly reason: string;
   /**
-   * A cheap check of whether the permit may be lost: false if it certainly is not. Unlike {@link state}, this does not
-   * read the clock.
+   * A cheap check before each call: false if {@link state} is certainly not `lost`, so that the call need not fail.
+   * Unlike `state`, this does not read the clock.
    */
   readonly isOverdue: boolean;
-  /** Whether the permit is lost for good. A permit that is only overdue becomes valid again with the next renewal. */
+  /**
+   * Whether the actor has lost the right to act on its record for good, so that the record has to be loaded again. A
+   * permit that is only overdue becomes valid again with the next renewal of the session lease.
+   */
   readonly isOver: boolean;
-  /** Registers a waiter, which is called once when the state of the permit is no longer `waiting`. */
+  /** Registers a listener, which is called once when the wait for a late renewal of the session lease is over. */
   wait(waiter: PermitWaiter): void;
 }
 
-/** The permit of actors without a store. It is always valid, because no other node can load their state. */
+/** The {@link Permit} of actors without a store. They may always act, because no other node can load their state. */
 export const ALWAYS_VALID: Permit = { state: () => "valid", reason: "", isOverdue: false, isOver: false, wait() {} };

@@ -19,7 +19,10 @@ export class Rivals {
   readonly #store: { readonly name: string };
   readonly #warnRarely: WarnRarely;
   #polledAt = -Infinity;
-  /** When another cluster may last have stored an alarm. */
+  /**
+   * When another cluster may last have stored an alarm. Each type polls the store once more after that, so that it
+   * misses none.
+   */
   #sharedAt = -Infinity;
 
   constructor(node: ActorRuntimeContext, store: { readonly name: string }) {

@@ -13,12 +13,13 @@ interface IdentityContext {
   readonly requests: StoreQueue;
   readonly tenure: Tenure;
   /**
-   * Whether the store is the database of the node's backend, which holds the access record that has admitted the node.
+   * Whether the store is the database of the node's backend. A record in that database (the access record) has admitted
+   * the node to the cluster, so the node knows that it has the right address.
    */
   readonly hasAccessRecord: boolean;
 }
 
-/** Makes sure, for each type of a session, that this node has the same database as the other hosts. */
+/** Makes sure, for each type that uses a store, that this node has the same database as the type's other hosts. */
 export class SessionIdentity {
   readonly #context: IdentityContext;
   readonly #agreements = new Map<LockOwner, StoreAgreement>();
@@ -45,7 +46,7 @@ export class SessionIdentity {
   /**
    * Begins to compare this node's database with that of the other hosts of a type, a singleton or a job.
    *
-   * @param isCordoned whether the node is cordoned for this owner for another reason than a wrong database
+   * @param isCordoned whether the node leaves the keys to other hosts for another reason than a wrong database
    */
   add(owner: LockOwner, isCordoned: () => boolean): void {
     const { hasAccessRecord, requests, services, tenure } = this.#context;
@@ -87,8 +88,8 @@ export class SessionIdentity {
   }
 
   /**
-   * Checks the identity of the store on a node without a tenure, which makes no requests that would show a change. Does
-   * so only for the database of a backend, which is awake anyway. Other databases may fall asleep.
+   * Checks that the store is still the same database, on an idle node, which makes no requests that would show a
+   * change. Does so only for the database of a backend, which is awake anyway. Other databases may fall asleep.
    */
   verifyIfIdle(): void {
     const { hasAccessRecord, requests, tenure } = this.#context;

@@ -20,7 +20,10 @@ const VACATE_MS = 5_000;
  * milliseconds.
  */
 const ABSTAIN_MS = 3_000;
-/** The lock of a shard without actors is given back after one to two times this duration, in milliseconds. */
+/**
+ * The lock of a shard without actors is given back after one to two times this duration, in milliseconds. A type that
+ * often waits for locks keeps them (`LocksAhead`).
+ */
 export const UNUSED_MS = 30_000;
 
 /**
@@ -28,7 +31,10 @@ export const UNUSED_MS = 30_000;
  * for a shard, and tell it when its actors have to stop.
  */
 export interface LockOwner {
-  /** The name of the owner, which is its collection without the system: `cart`, `singleton/billing` or `job/report`. */
+  /**
+   * The name of the type, singleton or job, which is its collection in the store without the system's name: `cart`,
+   * `singleton/billing` or `job/report`.
+   */
   readonly name: string;
   /**
    * What waits for the lock of a shard: a call, a singleton or a job that starts by itself, or only alarms. That
@@ -38,8 +44,8 @@ export interface LockOwner {
   /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
   openSlots?(): readonly number[];
   /**
-   * Tells the owner that it has lost the lock of a shard, because the term of this node's tenure has ended. The actors
-   * of the shard can send nothing any more.
+   * Tells the type, singleton or job that this node has lost the lock of a shard, because its session lease has ended.
+   * The actors of the shard can send nothing any more.
    */
   lost(shard: number): void;
   /**
@@ -50,26 +56,31 @@ export interface LockOwner {
   vacate(shard: number, isUrgent: boolean): void;
   /**
    * @internal
-   * Decides whether this node serves the owner's keys, from what the storage reports about the node's health.
+   * Decides whether this node serves the keys of this type, singleton or job, from what the storage reports about the
+   * node's health.
    */
   readonly host?: StorageHost | undefined;
-  /** Tells the owner that this node is cordoned and leaves the keys to other hosts, or (false) takes a share again. */
+  /**
+   * Tells the type, singleton or job that this node cannot use its store and leaves the keys to other hosts, or (false)
+   * that it takes a share again.
+   */
   standAside(isAside: boolean): void;
   /**
    * @internal
-   * Stops the owner's actors that still wait for their records. Called when a starved node gives up its keys.
+   * Stops the actors that still wait for their records, so that they do not hold up the move. Called when this node
+   * gives up its keys because its event loop is blocked nearly all the time.
    */
   haltLoads?(): void;
   /**
    * @internal
-   * Whether the owner keeps its keys although the node is starved, because the owner's own work may be the batch that
-   * blocks the event loop.
+   * Whether this is a job that is running now. It stays on a node whose event loop is blocked, because its own work may
+   * cause the blocks.
    */
   readonly isBusy?: boolean;
   /**
    * @internal
-   * Whether the node has to renew its tenure for this owner even while no actor runs, so that the owner's locks stay
-   * valid.
+   * Whether the node has to renew its session lease even while no actor runs, so that it keeps its locks, as while a
+   * singleton restarts.
    */
   readonly needsTenure?: boolean;
 }
@@ -78,13 +89,14 @@ export interface LockOwner {
 export class ForeignLockError extends Error {}
 
 /**
- * An attempt to inherit a shard's lock from a node that is down has failed, because the lock does not name that node.
+ * An attempt to take over a shard's lock from a node that is down has failed. The lock is free, names another node, or
+ * stems from an earlier period (term) of that node's session lease.
  */
 export class NotInheritedError extends Error {}
 
 /**
- * The kinds of requests for locks. Locks in the same lane share their requests. `watch` only reads whether a member
- * still holds a lock. `release spare` is no longer used.
+ * The kinds of store requests for shard locks. The locks that need the same kind (lane) are batched. `watch` only reads
+ * whether a member still holds a lock. `release spare` is no longer used.
  */
 export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
 
@@ -96,7 +108,10 @@ export interface LockWrite {
   readonly isApplied: Promise<boolean>;
 }
 
-/** The wait of actors for the lock of one shard. Its promise resolves with the term under which the shard is locked. */
+/**
+ * The wait of actors for the lock of one shard. It resolves with the period (term) of the session lease under which the
+ * shard is locked.
+ */
 interface PendingAcquire extends PromiseWithResolvers<Term> {
   readonly since: number;
   attempts: number;
@@ -105,8 +120,8 @@ interface PendingAcquire extends PromiseWithResolvers<Term> {
   holder?: string | undefined;
   watched?: Holder | undefined;
   /**
-   * Says from which holders the lock may be taken. Set only while a shard that does not run yet tries to inherit its
-   * lock.
+   * Says from which nodes the lock may be taken. Set only while a shard that does not run here yet tries to take over
+   * the lock from a node that is down.
    */
   isFrom?: ((holder: Holder) => boolean) | undefined;
 }
@@ -132,14 +147,14 @@ export class ShardLock {
   #owner: LockOwner;
   /** The number of actors of the shard that run or load, and so use the lock. */
   #users = 0;
-  /** Since when no actor has used the lock. */
+  /** Since when no actor has used the lock, so that it can be given back after a while. */
   #unusedSince = 0;
   /**
-   * The term of the tenure under which this node holds the lock. Set while the lock's record names this node, and
-   * actors may load.
+   * The period (term) of the session lease under which this node holds the lock, so that actors may load. Undefined
+   * while the lock is not held, or is being given back.
    */
   #term: Term | undefined;
-  /** Whether the lock's record in the store may name this node's present term, so that a release has to remove it. */
+  /** Whether the lock's record in the store may still name this node, so that a release has to remove it. */
   #mayBeStored = false;
   /** The version of the lock's record, if this node has written it last. A release then needs no load. */
   #version: number | undefined;
@@ -154,14 +169,17 @@ export class ShardLock {
    * record alone, so that it does not fence the member's commit.
    */
   cededUntil: number | undefined;
-  /** When this node last asked another cluster for the shard. */
+  /** When this node last asked another cluster to give up the shard. It limits how often the node asks. */
   #askedAt = -Infinity;
   /**
-   * Set while the shard's actors stop because another cluster has asked for the shard. The timer ends their time to
-   * stop.
+   * Set from when another cluster has asked for the shard until its lock is released. When the timer fires, the actors
+   * that have not stopped yet are halted.
    */
   #vacating: Timer | undefined;
-  /** Set while the shard is left to another cluster: the error with which new actors fail at once, and until when. */
+  /**
+   * The error with which new actors fail at once because the shard is left to another cluster, and until when. It is
+   * never cleared, and only expires.
+   */
   #refusal: { readonly error: Error; readonly until: number } | undefined;
 
   constructor(owner: LockOwner, shard: number, clock: Clock, onDue: (lock: ShardLock) => void) {
@@ -176,7 +194,11 @@ export class ShardLock {
     return this.#owner.name;
   }
 
-  /** @internal The type, singleton or job that has used the lock last. */
+  /**
+   * @internal
+   * The type, singleton or job that has used the lock last. When that has stopped on this node, the lock can be
+   * forgotten.
+   */
   get owner(): LockOwner {
     return this.#owner;
   }
@@ -206,14 +228,18 @@ export class ShardLock {
     return this.#pending?.watched;
   }
 
-  /** Whether this node has lately asked another cluster for the shard. */
+  /**
+   * Whether this node has lately asked another cluster for the shard. If it then gets the lock, it marks the lock as
+   * taken, so that equal clusters do not pass the shard back and forth.
+   */
   get wasAskedFor(): boolean {
     return this.#clock.now() - this.#askedAt < UNUSED_MS;
   }
 
   /**
-   * Counts an actor as a user of the lock, and begins to acquire the lock if necessary. Returns the term under which
-   * the shard is locked. Throws, and counts no user, while the shard is left to another cluster.
+   * Counts an actor as a user of the shard's lock, and begins to acquire the lock if necessary. Returns the period
+   * (term) of the session lease under which the shard is locked. Throws, and counts no user, while the shard is left to
+   * another cluster.
    *
    * @param owner may be another object than before, if the type was hosted again
    * @param isFrom limits the holders from which the lock is taken, until a user without such a limit enters
@@ -224,7 +250,8 @@ export class ShardLock {
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
-    // Check that the term is not over: after a restore of the database, the term ends before the locks are told.
+    // Check that the lease under which the lock was taken has not ended. After a restore of the database, for example,
+    // it ends before the locks are told.
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0, onWrite: [] };
@@ -234,14 +261,15 @@ export class ShardLock {
 
   /**
    * @internal
-   * Fails a pending attempt to inherit the lock if the lock is free, or `holder` is not a node to inherit from.
+   * Fails a pending attempt to take over the lock from a node that is down, if the lock turns out to be free, or
+   * `holder` is not such a node.
    *
    * @returns whether the attempt has failed
    */
   refuses(holder: Holder | undefined): boolean {
     const isFrom = this.#pending?.isFrom;
     if (isFrom === undefined || (holder !== undefined && isFrom(holder))) return false;
-    // The fencing load may have created the record, which has to be removed then.
+    // Loading a missing lock may have created an empty record in the store, which has to be removed then.
     this.#mayBeStored ||= holder === undefined;
     this.fail(new NotInheritedError());
     return true;
@@ -258,7 +286,8 @@ export class ShardLock {
 
   /**
    * @internal
-   * Tells the listeners of {@link onWrite} that the commit of the lock was sent, if this is the first attempt.
+   * Tells the listeners of {@link onWrite} that the commit of the lock was sent, so that actors can begin to load. Does
+   * so only in the first attempt.
    */
   announce(write: LockWrite): void {
     if (this.#pending?.attempts === 0) for (const listener of this.#pending.onWrite.splice(0)) listener(write);
@@ -313,7 +342,8 @@ export class ShardLock {
   }
 
   /**
-   * Called before a request changes the lock's record. The lock no longer counts as held, and its version is forgotten.
+   * Called before a request changes the lock's record. Until its outcome is known, the lock does not count as held, and
+   * its version is forgotten.
    *
    * @returns the version of the record before the request, if that is known
    */

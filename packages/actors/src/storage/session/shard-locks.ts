@@ -25,13 +25,13 @@ import type { Term } from "./term.js";
 /** The backoff between two attempts for the lock of a shard: the first and the longest pause, in milliseconds. */
 const AGAIN_MS = { first: 10, most: 250 };
 /**
- * The least limit on the locks in one attempt. Timeouts shrink the limit down to this, and each attempt raises it by
- * this much again.
+ * How far timeouts can shrink the number of shard locks in one request, so that a slow store can finish it. Each
+ * attempt raises the limit by this much again.
  */
 const LEAST_AT_ONCE = 64;
 /**
- * The most attempts of one lane that are in flight at a time. It is low, because a store may have only a few
- * connections for both locks and renewals.
+ * The most attempts to acquire shard locks that are in flight at a time. It is low, because a store may have only a few
+ * connections for both the locks and the renewals of the session lease.
  */
 const OVERLAPPING = 2;
 /**
@@ -45,7 +45,10 @@ export interface ShardLocksContext {
   readonly records: Records<ShardRecord>;
   readonly tenure: Tenure;
   readonly others: OtherTenures;
-  /** Whether another cluster may want the shards that this node does not use. */
+  /**
+   * Whether another cluster may be using the store. This node then locks no shards in advance, and loads no record
+   * before its lock is confirmed.
+   */
   readonly mayHaveRival: () => boolean;
   /**
    * @internal
@@ -53,9 +56,16 @@ export interface ShardLocksContext {
    * left. The node then need not remove the other locks one by one.
    */
   readonly isLeaving: () => boolean;
-  /** @internal The number of types, singletons and jobs that use the store. */
+  /**
+   * @internal
+   * The number of types, singletons and jobs that use the store. The more there are, the slower each locks shards in
+   * advance.
+   */
   readonly types: () => number;
-  /** @internal Asks the member that holds locks to cede them directly. */
+  /**
+   * @internal
+   * Asks the member that holds locks to hand them over directly, which is faster than waiting for their release.
+   */
   readonly handover: Pick<LockHandover, "ask">;
 }
 
@@ -72,7 +82,10 @@ export interface InheritedLock {
  * The locks that need the same kind of request (a `Lane`) share their requests, and wait for no other lane.
  */
 export class ShardLocks {
-  /** The number of actors that run or load under any of the locks. While there are any, the node renews its tenure. */
+  /**
+   * The number of actors that run or load under any of the locks. While there are any, the node renews its session
+   * lease, which keeps the locks valid.
+   */
   users = 0;
   readonly #context: ShardLocksContext;
   readonly #locks = new Map<string, ShardLock>();
@@ -80,14 +93,19 @@ export class ShardLocks {
   readonly #dueAt = new Map<ShardLock, number>();
   /** The locks that a member has asked for. That member may be waiting until their records are removed. */
   readonly #asked = new WeakSet<ShardLock>();
-  /** The types, singletons and jobs that have stopped on this node. A sweep forgets their locks. */
+  /**
+   * The types, singletons and jobs that have stopped on this node. A periodic cleanup drops their locks from memory.
+   */
   readonly #removed = new WeakSet<LockOwner>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
-  /** The attempts to acquire, watch or release locks that are in progress. */
+  /** The attempts to acquire, watch or release locks that are in progress. A node that leaves waits for them. */
   readonly #attempts = new Set<Promise<void>>();
-  /** The locks of the attempts in progress, with the lane of each attempt. A lock is in one attempt at a time. */
+  /**
+   * The locks of the attempts in progress, with the kind of request (lane) of each. It keeps a lock from being in two
+   * attempts at a time.
+   */
   readonly #busy = new Map<ShardLock, Lane>();
   readonly #windows = new Map<Lane, RequestWindow>();
   #aheadAt = -Infinity;
@@ -110,7 +128,7 @@ export class ShardLocks {
    * Locks a shard for an actor that is going to load. Unless this rejects, the shard stays locked until {@link leave}.
    *
    * @param onWrite may be called when the commit of the lock has been sent
-   * @returns the term under which the shard is locked. It may not be trusted any more
+   * @returns the period (term) of the session lease under which the shard is locked. Its renewal may be late
    */
   async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const lock = this.#lockOf(owner, shard);
@@ -129,8 +147,9 @@ export class ShardLocks {
 
   /**
    * @internal
-   * Takes over the lock of a shard that does not run on this node yet, but only if the lock names a node that `isFrom`
-   * accepts, in the last term of that node. Such a lock can stand in for the grants of silent members.
+   * Takes over the lock of a shard that does not run on this node yet, but only from a node that `isFrom` accepts, and
+   * only if that node still held the lock when it went missing. Such a lock shows that no other member runs the shard,
+   * so the shard can start without the consent of members that do not respond.
    *
    * @returns undefined if the lock is free, or has another holder
    * @throws Error if a later attempt may succeed
@@ -170,13 +189,20 @@ export class ShardLocks {
     if (this.#locks.size > 0) this.#locks.get(keyOf(owner, shard))?.release();
   }
 
-  /** @internal Forgets the locks of an owner that has stopped, in the first sweep after their release. */
+  /**
+   * @internal
+   * Notes that a type, singleton or job has stopped on this node, so that its locks are dropped from memory after their
+   * release.
+   */
   remove(owner: LockOwner): void {
     this.#removed.add(owner);
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
   }
 
-  /** @internal Fails the actors that wait for locks of an owner. */
+  /**
+   * @internal
+   * Fails the actors of a type, singleton or job that wait for shard locks, because this node gives up their keys.
+   */
   failWaiting(owner: LockOwner, error: Error): void {
     for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
   }
@@ -196,8 +222,8 @@ export class ShardLocks {
       if (lock === undefined) return false;
       this.#asked.add(lock);
       this.#due(lock, until);
-      // Cede no lock that this node is acquiring. The attempt may have written the lock before the member loaded it,
-      // and this node would then count the lock as held.
+      // Hand over no lock that this node is acquiring. The attempt may have written the lock before the member loaded
+      // it, and this node would then count the lock as held.
       return !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
     });
   }
@@ -207,7 +233,10 @@ export class ShardLocks {
     for (const key of keys) this.#locks.get(key)?.vacate();
   }
 
-  /** Drops all locks when the term has ended, because their records no longer count. */
+  /**
+   * Drops all shard locks when a period (term) of this node's session lease has ended, because they were valid only in
+   * it.
+   */
   ended(): void {
     this.#ahead.reset();
     for (const lock of [...this.#locks.values()]) lock.termEnded();
@@ -243,9 +272,9 @@ export class ShardLocks {
   }
 
   /**
-   * Forgets the unused locks of the owners that have stopped on this node.
+   * Frees the memory of the unused locks of the types, singletons and jobs that have stopped on this node.
    *
-   * @returns whether such an owner has a lock that cannot be forgotten yet
+   * @returns whether one of their locks cannot be forgotten yet
    */
   #forgetRemoved(): boolean {
     let hasLeftovers = false;
@@ -266,8 +295,8 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    // A node that leaves need not remove its locks one by one, because the end of its tenure frees them all with one
-    // write. If the locks are few, they are removed along with the tenure, which saves their next owners a read.
+    // A node that leaves need not remove its locks one by one, because the end of its session lease frees them all with
+    // one write. If the locks are few, they are removed along with the lease, which saves their next owners a read.
     const hasMany = this.#locks.size > BATCH_ENTRIES;
     const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
@@ -277,8 +306,8 @@ export class ShardLocks {
       } else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
-    // If the lane `acquire` is full, let the locks that actors wait for join an attempt that locks in advance. Their
-    // own attempt would begin later.
+    // If no further request for the locks that actors wait for may begin now, add those locks to a request that locks
+    // shards in advance. Their own request would begin later.
     const joinsAhead =
       this.#windowOf("acquire").requests >= OVERLAPPING &&
       this.#windowOf("acquire ahead").requests === 0 &&
@@ -306,7 +335,10 @@ export class ShardLocks {
     return this.#windows.get(lane) as RequestWindow;
   }
 
-  /** Whether a lane may begin another attempt now. Only the attempts that actors wait for (`acquire`) may overlap. */
+  /**
+   * Whether another request of this kind (lane) may begin now, so that locks do not use up the store's connections.
+   * Only the requests that actors wait for (`acquire`) may overlap.
+   */
   #mayBegin(lane: Lane, locks: number, now: number): boolean {
     const window = this.#windowOf(lane);
     if (lane !== "acquire" || this.#atOnce < BATCH_ENTRIES) return window.requests === 0;
@@ -344,8 +376,8 @@ export class ShardLocks {
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
       this.#ahead.reset();
-      // Also fail the locks that are queued in this lane behind the failed request. Otherwise the timeouts of a stalled
-      // store would add up.
+      // Also fail the locks that wait for the next request of the same kind. Otherwise the timeouts of a stalled store
+      // would add up.
       const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
       for (const lock of [...locks, ...behind]) lock.fail(error);
     }
@@ -363,16 +395,17 @@ export class ShardLocks {
       else {
         const againAt = now + spread * Math.max(delayMs, now - begunAt);
         const expiresAt = expiries.get(lock) ?? Infinity;
-        // Try again when the holder's tenure expires, at the latest. If the tenure had expired already, another node
-        // has fenced this node's revocation, and has usually removed the tenure itself. So try again soon.
+        // Try again when the holder's session lease expires, at the latest. If the lease had expired already, another
+        // node has got in the way of this node's revocation, and has usually removed the lease itself. So try again
+        // soon.
         this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
       }
     }
   }
 
   /**
-   * Finds out whether members still hold the shards. Only peeks: a fencing load would fence the commit with which a
-   * member gives a shard back.
+   * Finds out whether members still hold the shard locks that actors here wait for. Only peeks: a normal load changes
+   * the lock's version, and would fail the commit with which a member gives a shard back.
    */
   async #watch(locks: readonly ShardLock[]): Promise<void> {
     const { others, records } = this.#context;
@@ -403,8 +436,9 @@ export class ShardLocks {
   }
 
   /**
-   * Counts the ceded locks that a member has taken as released, and returns the others. Only peeks: a fencing load
-   * would fence the first writes of the member's new keys.
+   * Finds the locks that this node has handed over and that a member has taken since, counts them as released, and
+   * returns the others. Only peeks: a normal load changes the lock's version, and would fail the first writes of the
+   * member's new keys.
    */
   async #withoutTaken(locks: readonly ShardLock[]): Promise<readonly ShardLock[]> {
     const { records, tenure } = this.#context;
@@ -417,7 +451,7 @@ export class ShardLocks {
   }
 
   /**
-   * Asks the members that hold these locks to cede them, which is faster than waiting for their release.
+   * Asks the members that hold these locks to hand them over, which is faster than waiting for their release.
    *
    * @returns the keys of the locks that the members have ceded
    */
@@ -439,12 +473,12 @@ export class ShardLocks {
   /**
    * Makes one attempt to lock shards: loads their locks, checks the holders, and writes this node into the free locks.
    *
-   * @param expiries is filled with the times at which the tenures of the remaining holders can be revoked
+   * @param expiries is filled with the times at which the session leases of the remaining holders can be revoked
    */
   async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>): Promise<void> {
     const { others, records, tenure } = this.#context;
-    // Get a trusted term first. If a lock named a term whose tenure record is not stored yet, another node would take
-    // the term for over, and take the lock.
+    // Make sure first that this node's session lease is stored and valid. If a lock named a lease that is not stored
+    // yet, another node would think that the lease has ended, and take the lock.
     const term = await tenure.trusted();
     for (const lock of locks) lock.beginRequest();
     const sentAt = this.#now();
@@ -464,7 +498,7 @@ export class ShardLocks {
     const asked: { readonly key: string; readonly holder: ShardRecord }[] = [];
     for (const { holder, lock, version } of found) {
       // Skip a lock that is no longer wanted, because the shard may have moved on during the requests. Also skip a lock
-      // that was to be inherited from another holder.
+      // that was only to be taken over from a node that is down, and does not name that node.
       if (lock.phase !== "acquiring" || lock.refuses(holder)) continue;
       const { key } = lock;
       const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));

@@ -18,15 +18,21 @@ import { Tenure } from "./tenure.js";
 import { type EndedTerm, Records, type ShardRecord } from "./tenure-records.js";
 import type { Term } from "./term.js";
 
-/** How long a node that leaves waits for the store to take its shards back, beyond two round trips. In milliseconds. */
+/**
+ * How long a node that leaves waits for the store to free its shard locks, in addition to two round trips. In
+ * milliseconds.
+ */
 const RETURN_MS = 1_000;
 
-/** `explain()` reports the store as slow if the renewals of the tenure take this long, in milliseconds. */
+/**
+ * `explain()` reports the store as slow if renewing this node's session lease takes this long, unless the node's own
+ * event loop is often blocked. In milliseconds.
+ */
 const SLOW_MS = 500;
 
 const CORDONED = "this node has given its keys to other nodes";
 
-/** The part of {@link Witnesses} that a session uses. */
+/** What a session needs of {@link Witnesses}, which asks the other members whether they reach the store. */
 export interface SessionWitnesses {
   promisedAt(nodeId: string, owner: string): number;
   /** Begins to ask the other members whether they reach the store. Called when a store has become unavailable. */
@@ -38,17 +44,21 @@ export interface StoreSessionContext {
   readonly probes: IdentityProbes;
   readonly store: Store;
   /**
-   * The number of this store object on the node, from 0. It gives each object a tenure of its own, because two objects
-   * may be the same database.
+   * The number of this store object on the node, from 0. It gives each object its own record for the session lease,
+   * because two objects may be the same database.
    */
   readonly place: number;
   readonly live: LiveBytes;
   readonly witnesses: SessionWitnesses;
-  /** @internal Asks members to cede the locks of shards that have moved to this node. */
+  /**
+   * @internal
+   * Asks the previous owners of shards that have moved here for their locks, which is faster than waiting for the
+   * release.
+   */
   readonly handover: LockHandover;
   /**
-   * Called when earlier listings of alarms may be wrong, because the store has gone back in time, or was another
-   * database for a while.
+   * Called when the alarms have to be listed from the store again, because earlier listings may be wrong: the store has
+   * gone back in time, or was another database for a while.
    */
   readonly onStaleListings: () => void;
 }
@@ -83,7 +93,10 @@ export class StoreSession {
   readonly tenure: Tenure;
   readonly holds: ShardLocks;
   readonly tenants = new Set<LockOwner>();
-  /** The types, singletons and jobs for which this node is cordoned, so that other hosts have their keys. */
+  /**
+   * The types, singletons and jobs whose keys this node has left to other hosts, because it cannot reach the store or
+   * its event loop is blocked.
+   */
   readonly aside = new Set<LockOwner>();
   readonly #node: ActorRuntimeContext;
   readonly #others: OtherTenures;
@@ -159,8 +172,8 @@ export class StoreSession {
   }
 
   /**
-   * Begins to time a member's tenure, so that it can expire before its shards are needed, such as while the cluster
-   * downs the member.
+   * Reads a member's session lease now, so that the wait for its expiry begins before the member's shards are needed
+   * here, such as while the cluster downs the member.
    */
   watch(nodeId: string, atMostEveryMs = 0): void {
     // `StoreQueue` has logged and counted the error.
@@ -168,19 +181,25 @@ export class StoreSession {
   }
 
   /**
-   * Watches the tenure of a node that is absent, or down without having left, and revokes the tenure when the node is
-   * gone. See `AbsentTenures`.
+   * Watches the session lease of a node that is missing, or down without having left, and revokes the lease when the
+   * node is gone, so that its shards can be locked at once. See `AbsentTenures`.
    */
   follow(nodeId: string): void {
     if (this.tenants.size > 0) this.#absent.follow(nodeId + this.#suffix);
   }
 
-  /** Follows the tenures of all absent nodes, because such a node can go down without ever being unreachable. */
+  /**
+   * Watches the session leases of all missing nodes, so that their shards can be taken over sooner. Waiting for the
+   * event `unreachable` is not enough, because such a node can go down without it.
+   */
   #watchAbsent(): void {
     for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.follow(nodeId);
   }
 
-  /** When a node of another cluster was last seen to use the store. */
+  /**
+   * When a node of another cluster was last seen to use the store. For a while after that, this node avoids shortcuts
+   * that are safe only for a single cluster.
+   */
   get rivalAt(): number {
     return this.#rivals.seenAt;
   }
@@ -198,8 +217,8 @@ export class StoreSession {
   }
 
   /**
-   * Probes the store with a renewal after a request has failed. Only renewals show whether the node has lost the store,
-   * and the node may have no tenure at present.
+   * Called after a request has failed: renews the session lease to test the store. Only renewals decide whether the
+   * store counts as unavailable, and an idle node makes none by itself.
    */
   suspect(): void {
     this.tenure.probe(RENEW_MS);
@@ -270,7 +289,8 @@ export class StoreSession {
 
   /**
    * @internal
-   * Checks that a permit is valid, and waits for a late renewal of the tenure if necessary.
+   * Checks that this node may still act on the records that it has locked under `permit`. If the renewal of the session
+   * lease is late, waits for it.
    *
    * @returns true when the permit is valid, and false if its term is over, so that the shard has to be locked again
    * @throws Error if the store does not confirm the permit in time
@@ -283,8 +303,9 @@ export class StoreSession {
 
   /**
    * @internal
-   * The id of the record that holds a shard's lock. It can be the guard of the shard's missing records, because each
-   * later owner of the shard changes its version before loading anything.
+   * The id of the record that holds a shard's lock. Each later owner of the shard changes its version before loading
+   * anything. So a write that creates a record in the shard can check that version (as its *guard*), and is fenced if
+   * the shard has moved.
    */
   lockIdOf(owner: LockOwner, shard: number): RecordId {
     return this.#shards.idOf(keyOf(owner, shard));
@@ -302,8 +323,8 @@ export class StoreSession {
 
   /**
    * @internal
-   * Cordons this node for a lock owner, which leaves the owner's keys to other hosts. With false, the node takes a
-   * share of the keys again.
+   * Leaves the keys of a type, singleton or job to other hosts (cordons this node), as when only they reach the store.
+   * With false, the node takes a share of the keys again.
    */
   cordon(owner: LockOwner, isCordoned: boolean): void {
     if (isCordoned) this.aside.add(owner);
@@ -314,8 +335,9 @@ export class StoreSession {
 
   /**
    * @internal
-   * Lets a starved node give up its keys at once: cordons the node for these lock owners, and ends the term, which
-   * frees all shards without a request to the store. The actors of other owners restart.
+   * Gives up keys at once, because this node's event loop is blocked nearly all the time. Leaves the keys of `owners`
+   * (entity types, singletons or jobs) to other hosts, and ends the term of the session lease. That frees all shard
+   * locks without a request to the store, so the actors of other types restart, too.
    *
    * @returns the ended term, which the members have to be told so that they can revoke it. Undefined without a term
    */
@@ -333,7 +355,8 @@ export class StoreSession {
 
   /**
    * @internal
-   * Notes that a starved member has ended its term, so that this node can take the member's locks without waiting.
+   * Notes that a member has given up its session lease because its event loop is blocked, so that this node can take
+   * the member's locks without waiting for the lease to expire.
    */
   noteEnded(ended: EndedTerm): void {
     this.#others.noteEnded(ended);
@@ -341,7 +364,8 @@ export class StoreSession {
 
   /**
    * @internal
-   * When this node last found an expired tenure, which is a sign that a node has crashed. See `OtherTenures.expiredAt`.
+   * When this node last found that the session lease of another node had expired, which is a sign that the node has
+   * crashed.
    */
   get crashSeenAt(): number {
     return this.#others.expiredAt;
@@ -349,14 +373,16 @@ export class StoreSession {
 
   /**
    * @internal
-   * Whether the store does not respond to this node, and no other host of a lock owner is known to reach it.
+   * Whether the store does not respond to this node, and the node has not left the keys of this type, singleton or job
+   * to hosts that can use it. Moving its shards would probably not help then.
    */
   isUnavailableFor(owner: LockOwner): boolean {
     return this.tenure.isUnavailable && !this.aside.has(owner) && !this.#identity.of(owner)?.isAside;
   }
 
   /**
-   * Why this node's store is not the database of the other hosts of a lock owner. Undefined if no difference is known.
+   * Why this node's store is not the database that the other hosts of a type, singleton or job use, for error messages.
+   * Undefined if no difference is known.
    */
   mismatchOf(owner: LockOwner): string | undefined {
     return this.#identity.of(owner)?.problem;
@@ -375,8 +401,8 @@ export class StoreSession {
     const { requests, tenants, tenure } = this;
     if (tenants.size === 0) return undefined;
     this.#identity.verifyIfIdle();
-    // One misconfigured request proves little. Renew the tenure, because the renewals tell whether the whole store
-    // fails, and when it works again.
+    // One request that fails for a wrong configuration proves little. Renew the session lease, because the renewals
+    // tell whether the whole store fails, and when it works again.
     if (requests.isMisconfigured) this.suspect();
     return this.#identity.mismatch ?? (requests.isMisconfigured && tenure.isUnavailable ? requests.problem : undefined);
   }
@@ -431,9 +457,9 @@ export class StoreSession {
   }
 
   async #giveBack(): Promise<void> {
-    // The end of the tenure frees all shards with one write, so it does not wait for the records of the shards.
+    // End the session lease without waiting for the release of each lock, because that frees all shards with one write.
     await Promise.all([this.holds.settled(), this.tenure.endIfUnused()]);
-    // Try again to end the tenure, because an attempt for locks that was in progress may have needed it the first time.
+    // Try again to end the lease, because a request for locks that was in progress may have needed it the first time.
     await this.tenure.endIfUnused();
   }
 }

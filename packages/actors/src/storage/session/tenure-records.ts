@@ -1,12 +1,12 @@
 import type { RecordId, StoredRecord, WriteResult } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
 
-/** The version of the stored format of tenure records and lock records; see docs/reference/stored-form.md. */
+/** The version of the stored format of session leases and shard locks; see docs/reference/stored-form.md. */
 const FORMAT = 1;
 
 /**
- * Names the holder of a lock. `tenure` is the key of the node's tenure record. `term` numbers one uninterrupted period
- * of that tenure, and never repeats for the key.
+ * Names the node that holds a shard's lock. `tenure` is the key of the record of that node's session lease. `term`
+ * numbers one uninterrupted period of that lease, and never repeats for the key.
  */
 export interface Holder {
   readonly tenure: string;
@@ -20,19 +20,26 @@ export interface TenureRecord {
   readonly term: number;
   /** A counter that grows with each renewal, so that other nodes can see that the node is alive. */
   readonly beat: number;
-  /** How long the node trusts this renewal, from when it was sent. */
+  /**
+   * How long this renewal is valid from when it was sent, in milliseconds. Other nodes wait at least so long before
+   * they revoke the lease.
+   */
   readonly trustMs: number;
   /**
    * The number of members that the node reaches, itself included. If two clusters want a shard, the larger one gets it.
    */
   readonly side: number;
-  /** The keys of the shards that nodes of another cluster ask the node of this tenure to give up. */
+  /**
+   * The keys of the shards that another cluster wants from the holder of this lease. The holder finds them when it
+   * renews, and gives them up.
+   */
   readonly asked?: readonly string[];
 }
 
 /**
- * A term that a starved node has ended without a request to the store. The node sends this to the members, so that they
- * can revoke the tenure at once. No renewal of the term has a higher `beat`.
+ * The notice that a node has given up its session lease without a request to the store, because its event loop is
+ * blocked nearly all the time. The node sends this to the members, so that they can revoke the lease at once. No
+ * renewal of that `term` has a higher `beat`.
  */
 export interface EndedTerm extends Holder {
   readonly beat: number;
@@ -54,8 +61,8 @@ export interface Change {
 }
 
 /**
- * Reads and writes one internal collection of the store: the tenures, or the locks of shards. Their names contain `$/`,
- * which no name of a type does.
+ * Reads and writes one internal collection of the store: the session leases (tenures) of nodes, or the locks of shards.
+ * The names of both collections contain `$/`, which no name of a type does.
  */
 export class Records<Content extends TenureRecord | ShardRecord> {
   readonly #requests: StoreQueue;
@@ -80,17 +87,23 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     this.#isValid = isValid;
   }
 
-  /** Whether the store has `peek`, so that {@link read} does not fence the writer of a record. */
+  /**
+   * Whether the store can read a record without changing its version. If not, each {@link read} makes the next commit
+   * of the record's writer fail.
+   */
   get canPeek(): boolean {
     return this.#requests.canPeek;
   }
 
-  /** Why a renewal of the tenure has not succeeded, as part of a sentence for an error message. */
+  /** Why a renewal of the session lease has not succeeded, as part of a sentence for an error message. */
   get whyLate(): string {
     return this.#requests.problem ?? `${this.#requests.name} does not respond`;
   }
 
-  /** Reports a rollback: a record is older than the store has confirmed. */
+  /**
+   * Reports that the store has lost writes, as after a restore: a record is older than the store has confirmed. The
+   * node then stops trusting what it has loaded.
+   */
   wentBack(key: string): void {
     this.#requests.store.wentBack(this.idOf(key));
   }
@@ -135,7 +148,7 @@ export class Records<Content extends TenureRecord | ShardRecord> {
   }
 
   /**
-   * Parses the stored state of a tenure or a lock. Undefined if the record has no state.
+   * Parses the stored state of a session lease or a shard lock. Undefined if the record has no state.
    *
    * @throws Error if the state is damaged, or of a later release
    */
@@ -157,8 +170,8 @@ export class Records<Content extends TenureRecord | ShardRecord> {
 }
 
 /**
- * The id of the node to which a tenure belongs. The key of a tenure is that id, followed by `/1`, `/2` and so on for
- * the node's further store objects.
+ * The id of the node to which a session lease (tenure) belongs. The key of a lease is that id, followed by `/1`, `/2`
+ * and so on for the node's further store objects.
  */
 export function nodeIdOf(tenure: string): string {
   return tenure.replace(/\/\d+$/, "");

@@ -9,11 +9,14 @@ import type { EndedTerm, Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
 /**
- * The least time between two attempts to renew the tenure, in milliseconds. A fenced renewal, or one that was confirmed
- * too late, can be repeated sooner.
+ * The pause before a failed renewal of the session lease is first repeated, and the least pause before a renewal that
+ * actors wait for. In milliseconds. A renewal that was fenced, or confirmed too late, can be repeated sooner.
  */
 const RETRY_MS = 20;
-/** After so many fenced renewals in a row, the actors that wait for a trusted term fail. */
+/**
+ * After so many renewals of the session lease in a row were fenced (rejected for an old version), the actors that wait
+ * for a shard lock fail, instead of waiting for ever.
+ */
 const MAX_CONFLICTS = 10;
 /**
  * A timer that fires this late shows that the process has stood still, in milliseconds. A renewal that is late for that
@@ -26,19 +29,21 @@ export interface TenureContext {
   readonly records: Records<TenureRecord>;
   readonly key: string;
   /**
-   * Whether the node needs its tenure now, as when stored actors run. Otherwise the tenure is removed instead of
+   * Whether the node needs its session lease now, as when stored actors run. Otherwise the lease is removed instead of
    * renewed.
    */
   readonly isNeeded: () => boolean;
   /**
-   * Called when the term has ended, so that all locks of the term are void.
+   * Called when a period (term) of the session lease has ended, so that all shard locks that were taken in it are void.
    *
-   * @param isLost whether another node has found the tenure expired, and has revoked it
+   * @param isLost whether the lease was gone from the store, as when another node has revoked it after its expiry
    */
   readonly onEnd: (isLost: boolean) => void;
   /** Called when a renewal finds that another cluster asks this node to give up these shards. */
   readonly onAsked: (shards: readonly string[]) => void;
-  /** Called when the store has stopped responding to this node's renewals. */
+  /**
+   * Called when the store becomes unavailable to this node: the renewals of its session lease fail, or get no response.
+   */
   readonly onUnavailable: () => void;
 }
 
@@ -56,43 +61,60 @@ export interface TenureContext {
 export class Tenure {
   term: Term | undefined;
   /**
-   * Whether the store counts as unavailable to this node: two renewals in a row have failed, or the present request
-   * takes longer than a renewal is trusted.
+   * Whether the store counts as unavailable to this node: two renewals of the session lease in a row have failed, or a
+   * request for the lease has taken longer than a renewal is valid. False again when a renewal gets a response.
    */
   isUnavailable = false;
-  /** @internal When the store has last become unavailable. */
+  /**
+   * @internal
+   * When the store last became unavailable. A member that has joined about then or later may be this node's
+   * replacement.
+   */
   lostAt = -Infinity;
-  /** @internal The latency of the store: the duration of the faster one of the last two renewals, in milliseconds. */
+  /**
+   * @internal
+   * The latency of the store, to which timeouts and batch sizes adapt: the duration of the faster one of the last two
+   * renewals, in milliseconds.
+   */
   latencyMs = 0;
-  /** When the last renewal of the tenure succeeded. */
+  /** When the last renewal of the session lease succeeded, and so showed that this node reaches the store. */
   workedAt = -Infinity;
-  /** Since when all renewals have succeeded. Infinite after a failure, and while the node has no tenure. */
+  /**
+   * Since when all renewals have succeeded. A node that has given its keys away takes them back only after the store
+   * has worked for a while. Infinite after a failure, and while the node has no lease.
+   */
   worksSince = Infinity;
   readonly #context: TenureContext;
   readonly #next: DeadlineTimer;
   readonly #late: DeadlineTimer;
   /**
-   * The version of the tenure's record, which the next renewal expects. Undefined after a request has failed or was
-   * fenced: the record has to be loaded first then.
+   * The version of the lease's record in the store, which the next renewal expects. Undefined if it is unknown, as
+   * after a request has failed or was fenced: the record has to be loaded first then.
    */
   #version: number | undefined;
   #lastMs = 0;
   #beat = 0;
   #confirmedBeat = 0;
-  /** Whether the term has to end with the next attempt, whatever its record says. */
+  /**
+   * Whether this node has given up its shard locks, as after a rollback of the store. The next renewal then begins a
+   * new period (term) of the lease, even if the stored record still has the old one.
+   */
   #isVoid = false;
   #trustMs: number = TRUST_MS.least;
-  /** The number of attempts to renew the tenure that have failed in a row. */
+  /** The number of renewals that have failed in a row. From the second one on, the store counts as unavailable. */
   #failures = 0;
-  /** The number of attempts to renew the tenure that were fenced in a row. */
+  /**
+   * The number of renewals in a row that were fenced (rejected for an old version). It sets the backoff, and when
+   * waiting actors fail.
+   */
   #conflicts = 0;
   #attemptAt = -Infinity;
   #attempt: Promise<void> | undefined;
   #awaited: PromiseWithResolvers<Term> | undefined;
   #neededUntil = -Infinity;
   /**
-   * Whether the present request has been late once already, as after a pause of the process. No further pause is
-   * excused.
+   * Whether the latest request for the lease has been late once already. A late request makes the store count as
+   * unavailable. A pause of the process excuses that, but only the first time.
    */
   #hasPaused = false;
   #isStopped = false;
@@ -118,22 +140,26 @@ export class Tenure {
 
   /**
    * @internal
-   * Whether the store is slow for this node: the present renewal is late, or the last renewal has taken longer than the
-   * time between two renewals.
+   * Whether the store is slow for this node: the latest request for the lease was late, or the last renewal has taken
+   * longer than the time between two renewals. It helps to decide whether a node with a blocked event loop gives up its
+   * keys.
    */
   get isSlow(): boolean {
     return this.#hasPaused || this.#trustMs > 4 * RENEW_MS;
   }
 
-  /** The size of this node's side of the cluster: the number of members that it reaches, itself included. */
+  /**
+   * The size of this node's side of a possible partition: the number of members that it reaches, itself included. If
+   * two sides want a shard, the larger one gets it.
+   */
   get side(): number {
     const { guard, members } = this.#context.node;
     return [...members()].filter(isLiving).length - (guard?.().missing ?? 0);
   }
 
   /**
-   * Resolves with a trusted term, under which shards can be locked. Begins or renews the tenure if necessary, and
-   * rejects if that attempt fails.
+   * Resolves with the present period (term) of the session lease as soon as the lease is valid, so that shards can be
+   * locked under it. Begins or renews the lease if necessary, and rejects if that attempt fails.
    */
   trusted(): Promise<Term> {
     if (this.term?.isTrusted() === true) return Promise.resolve(this.term);
@@ -143,15 +169,15 @@ export class Tenure {
     return this.#awaited.promise;
   }
 
-  /** Renews the tenure for `forMs` even if no actor needs it, to learn whether the store works. */
+  /** Keeps renewing the session lease for `forMs` even if no actor needs it, to learn whether the store works. */
   probe(forMs: number): void {
     this.#neededUntil = Math.max(this.#neededUntil, this.#context.node.clock.now() + forMs);
     if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RENEW_MS);
   }
 
   /**
-   * Removes the tenure's record now unless the node needs it, so that the next owners of the node's shards do not wait
-   * for its expiry.
+   * Removes the session lease from the store now unless the node needs it, so that the next owners of the node's shards
+   * do not wait for its expiry.
    */
   async endIfUnused(): Promise<void> {
     await this.#attempt;
@@ -163,8 +189,9 @@ export class Tenure {
   }
 
   /**
-   * Ends the term, which voids its locks. A later renewal begins a new term. Needed after a rollback of the store,
-   * because the records of locks and actors may not be what this node has written.
+   * Ends the present period (term) of the session lease, which voids all shard locks of this node. A later renewal
+   * begins a new term. Needed after a rollback of the store, for example, because the records of locks and actors may
+   * not be what this node has written.
    */
   restart(): void {
     this.#isVoid = true;
@@ -174,8 +201,8 @@ export class Tenure {
 
   /**
    * @internal
-   * Ends the term at once, without a request to the store. Returns what the members have to know to revoke the tenure
-   * before it expires.
+   * Gives up the session lease, and with it all shard locks, at once and without a request to the store. Returns what
+   * the members have to know to revoke the lease before it expires.
    */
   resign(): EndedTerm | undefined {
     this.restart();
@@ -206,7 +233,7 @@ export class Tenure {
   }
 
   /**
-   * Makes one attempt to renew the tenure.
+   * Makes one attempt to renew the session lease, which keeps the shard locks of this node valid.
    *
    * @returns the time from the start of this attempt to the start of the next one, in milliseconds
    */
@@ -241,8 +268,8 @@ export class Tenure {
   }
 
   /**
-   * Loads the tenure's record to learn what has happened to it: whether it was revoked or rolled back, or another
-   * cluster asks for shards.
+   * Loads the record of the session lease to learn what has happened to it: whether it was revoked or rolled back, or
+   * another cluster asks for shards.
    *
    * @returns the version for the next renewal
    */
@@ -262,7 +289,7 @@ export class Tenure {
   }
 
   /**
-   * Writes one renewal of the tenure, and extends the trust if the store confirms it.
+   * Writes one renewal of the session lease. If the store confirms it, the node may act on its records for longer.
    *
    * @returns the renewed term. Undefined if the write was fenced
    */
@@ -271,7 +298,8 @@ export class Tenure {
     const { clock, self } = node;
     const [number, trustMs, sentAt] = [this.term?.number ?? version, this.#trustMs, clock.now()];
     const state = records.format({ node: `${self}`, term: number, beat: ++this.#beat, trustMs, side: this.side });
-    // Cap the trust before sending: other nodes go by the new `trustMs`, which may be shorter than the last one.
+    // Shorten the validity of the lease before sending, if necessary: other nodes go by the new `trustMs`, which may be
+    // shorter than the last one.
     this.term?.trustAtMostUntil(trustedUntil(sentAt, trustMs));
     this.#version = undefined;
     const [isWritten] = await this.#watched(records.commit([{ key, version, state }]));
@@ -288,13 +316,16 @@ export class Tenure {
   #measured(ms: number): void {
     this.latencyMs = Math.min(this.#lastMs, ms);
     this.#lastMs = ms;
-    // Adapt the trust to the latency. With a slow store or a busy process, each renewal would otherwise have expired
-    // before the next one is confirmed.
+    // Adapt how long a renewal is valid to the latency. With a slow store or a busy process, each renewal would
+    // otherwise have expired before the next one is confirmed.
     const enoughMs = Math.ceil(RENEW_MS + 3 * ms);
     this.#trustMs = Math.min(Math.max(enoughMs, TRUST_MS.least), TRUST_MS.most);
   }
 
-  /** Ends the term, and removes the record. If the removal fails, the record expires. */
+  /**
+   * Gives up the session lease, which frees all shard locks, and removes its record. If the removal fails, the record
+   * expires.
+   */
   async #remove(): Promise<number> {
     const { key, records } = this.#context;
     const remove = async (version: number) => (await records.commit([{ key, version, state: null }]))[0];

@@ -16,7 +16,8 @@ export class Term {
   #trustedUntil = -Infinity;
 
   /**
-   * Begins a term, which is not trusted until {@link trustUntil} is called.
+   * Begins a new period of the session lease. Actors may not act under it until {@link trustUntil} reports a confirmed
+   * renewal.
    *
    * @param patienceMs how long calls and outputs wait for a late renewal before they fail
    */
@@ -33,27 +34,31 @@ export class Term {
   }
 
   /**
-   * Whether calls and outputs should fail instead of waiting any longer for a renewal. Only meaningful while the term
-   * is not trusted.
+   * Whether calls and their results should fail instead of waiting any longer for a renewal of the session lease. Only
+   * meaningful while {@link isTrusted} is false.
    */
   get isOverdue(): boolean {
     return this.#phase !== "current";
   }
 
-  /** @internal Why the renewal of the term is late, as part of a sentence for an error message. */
+  /** @internal Why the renewal of the session lease is late, as part of a sentence for an error message. */
   get reason(): string {
     return this.#whyLate();
   }
 
-  /** @internal Whether actors may act under this term, have to wait for a renewal, or have to fail. */
+  /**
+   * @internal
+   * Whether the actors that were loaded in this period of the session lease may act, have to wait for a renewal, or
+   * have to fail.
+   */
   state(): PermitState {
     if (this.isTrusted()) return "valid";
     return this.isOverdue ? "lost" : "waiting";
   }
 
   /**
-   * Whether the node may still act on the records of this term. Reads the clock each time, so that the result is right
-   * after a pause of the process, too.
+   * Whether the last renewal of the session lease is still valid, so that the node may act on the records that it has
+   * loaded. Reads the clock each time, so that the result is right after a pause of the process, too.
    */
   isTrusted(): boolean {
     return this.#clock.now() < this.#trustedUntil;
@@ -65,9 +70,10 @@ export class Term {
   }
 
   /**
-   * Waits while a renewal is late, until the term is trusted again, overdue or over.
+   * Waits while a renewal of the session lease is late: until it is confirmed, the wait has taken too long, or the term
+   * has ended.
    *
-   * @returns whether the term is trusted
+   * @returns whether the node may act on its records
    */
   async settled(): Promise<boolean> {
     for (;;) {

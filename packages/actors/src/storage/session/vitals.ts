@@ -1,24 +1,37 @@
 /**
- * The health report of a node whose store is unavailable or whose event loop is blocked, for one type that it hosts.
- * The `HostMachine` of the type decides from it whether to cordon the node.
+ * The health report of a node that has or had trouble with its store or its event loop, for one type that it hosts. The
+ * `HostMachine` of the type decides from it whether the node leaves the keys to other hosts, and when it takes them
+ * back.
  */
 export interface Vitals {
-  /** Whether the event loop has lately been free most of the time. */
+  /**
+   * Whether the event loop has lately been free most of the time. A node that has given its keys away normally waits
+   * for that before it takes them back.
+   */
   readonly isCalm: boolean;
-  /** Whether the event loop is starved: it is blocked again and again, with hardly a gap. */
+  /**
+   * Whether the event loop is blocked again and again, with hardly a gap. That is a reason to leave the keys to other
+   * hosts.
+   */
   readonly isStarved: boolean;
   /**
-   * Whether a round trip of this node, to the store or to the other hosts, also outlasts a block of the event loop.
-   * False for an owner whose own work may cause the blocks.
+   * Whether the blocks of the event loop also delay this node's round trips, to the store or to the other hosts. Only
+   * then are the blocks a reason to give up keys. False for a running job, which may cause the blocks itself.
    */
   readonly isTooSlow: boolean;
-  /** For how long since the last report this node has lacked the store through its own fault, in milliseconds. */
+  /**
+   * For how long since the last report this node has lacked the store through its own fault: other hosts reached it, or
+   * the event loop was blocked. In milliseconds. If this adds up, the node gives its keys away.
+   */
   readonly lackedMs: number;
-  /** Since when all renewals of this node's tenure have succeeded. Infinite while they fail. */
+  /**
+   * Since when all renewals of this node's session lease have succeeded, which shows for how long the store has worked.
+   * Infinite while they fail.
+   */
   readonly worksSince: number;
   /**
-   * When a starved member has last given up its keys while this node's event loop was free. The work that starved the
-   * member may have come here with the keys.
+   * When a member last gave up its keys for a blocked event loop, while this node's loop was free. The blocking work
+   * may have come here with the keys, and should not be passed on again.
    */
   readonly inheritedAt: number;
   readonly relief: Relief;
@@ -30,14 +43,15 @@ export interface Vitals {
  *
  * - `free`: a host reaches the store, and its event loop is calm.
  * - `strained`: a host reaches the store, but is often blocked itself.
- * - `replacement`: only an unproven node reaches the store, and it has joined after this node lost the store.
+ * - `replacement`: only a node that has never been ready reaches the store. It is new, and may replace this node.
  * - `unknown`: a host may reach the store.
  * - `cut off`: all other hosts lack the store.
  */
 export type Relief = "free" | "strained" | "replacement" | "unknown" | "cut off" | "none";
 
 /**
- * Why a host is cordoned for now: its event loop is `starved`, or it cannot reach the `store` while other hosts can.
+ * Why a host leaves its keys to other hosts for now: its event loop is blocked nearly all the time (`starved`), or it
+ * cannot reach the `store` while other hosts can.
  */
 export type Illness = "starved" | "store";
 
@@ -47,12 +61,13 @@ export type Illness = "starved" | "store";
  */
 export interface StorageHost {
   /**
-   * Decides from a health report whether this node is cordoned, and leaves the keys to other hosts from now on.
+   * Decides from a health report whether this node leaves the keys of the type to other hosts (is cordoned) from now
+   * on.
    *
    * @returns the reason. Undefined if the node serves its keys
    */
   examine(vitals: Vitals): Illness | undefined;
-  /** Reports whether this node has another database than the other hosts. */
+  /** Reports whether this node has another database than the other hosts. It must take no keys while it has. */
   setMismatch(hasMismatch: boolean): void;
   /**
    * Reports whether this node is still making its first requests to the store, while other hosts already use the store.
@@ -60,8 +75,8 @@ export interface StorageHost {
    */
   setPreparing?(isPreparing: boolean): void;
   /**
-   * Whether this node ranks above a member as a host: the member is unproven (its checks have not passed), and this
-   * node is not.
+   * Whether this node is a better host than a member, because the member's readiness checks have never passed and this
+   * node's have. Such a member is normally no reason to give keys away.
    */
   outranks(nodeId: string): boolean;
 }

@@ -12,7 +12,8 @@ import type { Relief, Vitals } from "./vitals.js";
 
 const TOPIC = "$tenure";
 /**
- * How often a node with an unavailable store or a blocked event loop asks each member about the store, in milliseconds.
+ * How often a node asks each member whether that member reaches the store and could take keys, in milliseconds. It asks
+ * while its store is unavailable, its event loop is blocked, or it has given its keys away.
  */
 const ASK_EVERY_MS = 250;
 /**
@@ -21,26 +22,31 @@ const ASK_EVERY_MS = 250;
  */
 const FRESH_MS = 2_000;
 /**
- * How often this node reads the tenure of a member that cannot renew it, in milliseconds. The wait for the tenure's
- * expiry has then begun before the member gives its keys up.
+ * How often this node reads the session lease of a member that reports trouble with its store or event loop, in
+ * milliseconds. The wait for the lease's expiry has then begun before the member gives its keys up.
  */
 const WATCH_EVERY_MS = 4_000;
 /**
- * A member whose process has ended is down within this time of its last response, in milliseconds. A member that is
- * downed later may have been cut off instead, and may have taken shards.
+ * Tells a crashed member from one that was cut off, during an outage of the store. A crashed member is down within this
+ * time of its last response, in milliseconds. A member that is downed later may still be running, and may have taken
+ * shards.
  */
 const LAST_WORD_MS = 5_000;
 /**
- * How long an idle node may take to notice that it has lost its store, in milliseconds. It notices with the first call
- * of a new member, so a member that has joined this much earlier still counts as its replacement.
+ * How long an idle node may take to notice that it has lost its store, in milliseconds. A member that has joined up to
+ * this long before the node noticed still counts as its replacement, and may get its keys. An idle node notices with
+ * the first call of a new member.
  */
 const FIRST_CALL_MS = 60_000;
-/** The most questions to one member that may be without a response. The member is not asked again until it responds. */
+/**
+ * The most questions about the store that may be open to one member, so that they do not pile up. The member is not
+ * asked again until it responds.
+ */
 const MAX_OPEN = 8;
 
 /**
- * What a member says of the store of one lock owner: it `works` and the member could take keys, it is `unavailable`, or
- * neither is certain. A member omits the owners that it does not host.
+ * What a member says of the store of one type, singleton or job: it `works` and the member could take keys, it is
+ * `unavailable`, or neither is certain. A member omits the types that it does not host.
  */
 type Reach = "works" | "unavailable" | "unknown";
 
@@ -51,7 +57,7 @@ type Message =
       readonly tenants: readonly string[];
       /**
        * Set if the event loop of the asking node has just been blocked: for how long, in milliseconds. Its next
-       * question may be late, too.
+       * question may be late, too, so the member keeps testing its own store for longer.
        */
       readonly blockedMs?: number;
     }
@@ -62,7 +68,10 @@ type Message =
       readonly reach: readonly (readonly [string, Reach])[];
       readonly mayHaveRival: boolean;
       readonly isCalm?: boolean;
-      /** The lock owners for which the responding member is cordoned, so that it cannot take their keys. */
+      /**
+       * The types, singletons and jobs whose keys the responding member has given away itself, so that it cannot take
+       * more.
+       */
       readonly aside?: readonly string[];
     }
   | ({ readonly kind: "resigned" } & EndedTerm);
@@ -80,7 +89,10 @@ interface Witness {
   readonly open: Question[];
   reach: ReadonlyMap<string, Reach>;
   aside?: readonly string[] | undefined;
-  /** Whether this node's event loop was blocked between the last question and its response. */
+  /**
+   * Whether this node's event loop was blocked between the last question and its response, which shows that the blocks
+   * delay its communication.
+   */
   wasLate?: boolean;
   isCalm?: boolean;
   /**
@@ -89,8 +101,8 @@ interface Witness {
    */
   askedAt: number;
   /**
-   * For each store, when this node sent the last question to which the member has responded with a promise to take no
-   * shard there. These promises extend the trust of this node's term in an outage.
+   * For each store, when this node sent the last question to which the member has responded that it will take no shard
+   * there for a moment. While all members say so, this node can serve reads in an outage of the store.
    */
   readonly vouchedAt: Map<StoreSession, number>;
 }
@@ -99,10 +111,10 @@ interface Witness {
  * Asks the other members how they fare while this node's store is unavailable, or its event loop is blocked. Also
  * responds to their questions.
  *
- * - If no member reaches the store either, their responses extend the trust of this node's term, so that reads go on:
+ * - If no member reaches the store either, their responses extend this node's session lease, so that reads go on:
  *   see `one-writer.ts`.
  * - The responses also say whether other hosts could serve the keys. The `HostMachine` of each type then decides
- *   whether this node is cordoned.
+ *   whether this node leaves its keys to them.
  *
  * With the default downing strategy, a member that was downed for its silence may still be running, and may reach the
  * store. So the other nodes cannot trust their memory during an outage of the store:
@@ -123,13 +135,13 @@ export class Witnesses {
    */
   readonly #joinedAt = new Map<string, number>();
   /**
-   * By member and lock owner, when this node last told the member that it cannot take a shard. That is a promise, and
-   * this node takes no shard of the member until `promiseEndsAt`.
+   * By member and type, when this node last told the member that it cannot take a shard, as in an outage of the store.
+   * The member relies on that to go on serving reads, so this node takes none of its shards until `promiseEndsAt`.
    */
   readonly #promisedAt = new Map<string, Map<string, number>>();
   /**
-   * When a member last went down that may have taken shards of this node. Promises extend no trust from then on, until
-   * a renewal of the tenure shows that the member has taken none.
+   * When a member last went down that may have taken shards of this node. From then on, the responses of the members no
+   * longer let this node serve reads without the store, until a renewal of its lease shows that it still has its locks.
    */
   #lostAt = -Infinity;
   /**
@@ -147,7 +159,8 @@ export class Witnesses {
     this.#timer = new DeadlineTimer(services.node.clock, (now, dueAt) => this.#tick(now, pauses.check(now, dueAt)));
     this.#send = services.connect(TOPIC, {
       receive: (from, message) => this.#receive(from, message as Message),
-      // Count a member that lacks this topic as promising to take no shard: it has no store, and so cannot take one.
+      // A member without a handler for this topic has no store. Count it as having responded that it takes no shard, so
+      // that reads can go on in an outage.
       absent: (from) => this.#receive(from, { kind: "response", reach: [], mayHaveRival: false }),
     });
     services.onChange((change) => this.#changed(change));
@@ -178,8 +191,8 @@ export class Witnesses {
   }
 
   /**
-   * Whether a node outside the cluster may be running. Such a node would take a shard without asking, so the promises
-   * of the members are not enough then.
+   * Whether a node outside the cluster may be running. Such a node would take a shard without asking, so in an outage
+   * of the store it is not enough that all members say that they take none.
    */
   #mayHaveRival(): boolean {
     const isSeen = [...this.#sessions()].some(({ rivalAt }) => this.#now() < rivalAt + RIVAL_MS);
@@ -219,9 +232,9 @@ export class Witnesses {
     this.#blockedSumMs += blockedMs;
     const loop = this.#loop();
     const troubled = [...this.#sessions()].filter(({ aside, holds, tenants, tenure }) => {
-      // A blocked event loop is a reason to ask the members only while this node runs stored actors, and is not
-      // leaving. All nodes are blocked when they start or leave together, and have no actors to give away then, or do
-      // so anyway.
+      // A node with a blocked event loop asks the members whether they could take over its keys. That is pointless if
+      // it runs no stored actors, or is leaving and hands them over anyway. Blocks are common in both cases, when all
+      // nodes start or leave together.
       const mayRest = holds.users > 0 && member(self.id)?.status !== "leaving";
       return aside.size > 0 || (tenure.isUnavailable && tenants.size > 0) || (loop !== "free" && mayRest);
     });
@@ -238,8 +251,8 @@ export class Witnesses {
   }
 
   /**
-   * Whether to send a member another question. A question without a response is repeated after `FRESH_MS`, because a
-   * node ignores the questions of a member that it does not know yet.
+   * Whether to ask a member about the store again. A question without a response is repeated after `FRESH_MS`, because
+   * a node ignores the questions of a member that it does not know yet.
    */
   #isDue({ open }: Witness): boolean {
     const last = open.at(-1);
@@ -247,7 +260,8 @@ export class Witnesses {
   }
 
   /**
-   * Whether a question was sent within the last `FRESH_MS`, without counting the blocks of the event loop.
+   * Whether a question to a member is recent enough to rely on its response, or to keep waiting for one: it was sent
+   * within the last `FRESH_MS`, without counting the blocks of the event loop.
    *
    * @param at when the question was sent, less all blocks until then
    */
@@ -278,8 +292,8 @@ export class Witnesses {
     }
     const witness = this.#witnesses.get(from);
     if (message.kind !== "response" || witness === undefined) return;
-    // An older release does not number its responses. Count such a response for the oldest open question, which can
-    // only shorten the trust.
+    // An older release does not number its responses. Count such a response for the oldest open question. That is safe,
+    // because this node then relies on the response for a shorter time.
     const position =
       message.number === undefined ? 0 : witness.open.findIndex(({ number }) => number === message.number);
     const question = witness.open.splice(0, position + 1).at(-1);
@@ -295,12 +309,12 @@ export class Witnesses {
     for (const session of this.#sessions()) {
       if (message.mayHaveRival || ![...session.tenants].every(isPromised)) continue;
       witness.vouchedAt.set(session, at);
-      // Extend only a trust that has run out, because extending takes time in a large cluster. The next tick is early
-      // enough for a trusted term.
+      // Extend the session lease from the members' responses now only if it has run out, because that takes time in a
+      // large cluster. For a valid lease, the next tick is early enough.
       if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
     }
-    // On a starved node, decide at once whether to give up the keys. Waiting for the next tick would cost another
-    // block.
+    // If the event loop is blocked nearly all the time, decide at once whether to give up the keys. Waiting for the
+    // next tick would cost another block.
     if (this.#loop() === "starved") for (const session of this.#sessions()) this.#examine(session, 0, 0);
     // If a block has delayed this response, ask the member again at once. The tick after the block has sent no
     // question, because this one was still open, and the next tick may follow another block.
@@ -314,10 +328,11 @@ export class Witnesses {
     for (const session of this.#sessions()) {
       const { aside, tenants, tenure } = session;
       const works = tenure.worksSince < Infinity && this.#now() < tenure.workedAt + TRUST_MS.least + RENEW_MS;
-      // Begin to time the tenure of the asking node, so that it has expired when that node gives its keys up.
+      // Begin the wait for the expiry of the asking node's session lease, so that its locks can be taken soon if it
+      // gives its keys up.
       if (works) session.watch(to, WATCH_EVERY_MS);
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
-        // Keep renewing the own tenure until the next question, so that this node then knows whether the store works. A
+        // Keep renewing this node's lease until the next question, so that it then knows whether the store works. A
         // busy node reads this response after its next block, and asks again after the block that follows.
         tenure.probe(Math.min(2 * RENEW_MS + 3 * blockedMs, TRUST_MS.most));
         const canTake = works && !aside.has(owner) && this.#loop() === "free";
@@ -347,7 +362,8 @@ export class Witnesses {
     let vouchedAt = this.#now();
     for (const member of members()) {
       const { id } = member.node;
-      // Extend nothing after a downing that `#changed` has not handled: the member list changes before listeners run.
+      // Do not extend the lease after a downing that `#changed` has not handled yet, because the downed member may have
+      // taken shards. The member list changes before listeners run.
       if (!isLiving(member) && (id === self.id || this.#witnesses.has(id))) return;
       if (id === self.id || !isLiving(member)) continue;
       vouchedAt = Math.min(vouchedAt, this.#witnesses.get(id)?.vouchedAt.get(session) ?? -Infinity);
@@ -357,8 +373,8 @@ export class Witnesses {
   }
 
   /**
-   * Reports this node's health to the `StorageHost` of each lock owner, and cordons the node or lets it serve again, as
-   * that host decides.
+   * Reports this node's health to the `StorageHost` of each type, singleton and job. As that host decides, the node
+   * leaves the keys to other nodes, or takes its share again.
    */
   #examine(session: StoreSession, sinceMs: number, blockedMs: number): void {
     const { logger } = this.#services.node;
@@ -384,8 +400,8 @@ export class Witnesses {
   }
 
   /**
-   * Gives up the keys of a starved node, and frees all its locks with one message to each member. Each step that waited
-   * for a timer or the store would cost another block of the event loop.
+   * Gives up the keys of this node because its event loop is blocked nearly all the time, and frees all its locks with
+   * one message to each member. Each step that waited for a timer or the store would cost another block.
    */
   #resign(session: StoreSession, owners: readonly LockOwner[]): void {
     const details = { store: session.requests.name, types: owners.map(({ name }) => name) };
@@ -412,7 +428,8 @@ export class Witnesses {
   }
 
   /**
-   * Finds out from the members' responses whether other hosts could take over the keys of a lock owner.
+   * Finds out from the members' responses whether other hosts could take over this node's keys of a type, singleton or
+   * job.
    *
    * @returns as `takers` the members that have lately said that they could serve the keys
    */
@@ -423,8 +440,8 @@ export class Witnesses {
     for (const [nodeId, witness] of this.#witnesses) {
       if (!witness.reach.has(name) || witness.aside?.includes(name)) continue;
       if (host?.outranks(nodeId) !== true) peers.push(witness);
-      // Count an unproven member if it has joined after this node lost the store. Its checks may fail only because they
-      // call an actor on this node.
+      // Count a member that has never been ready as a possible host if it has joined after this node lost the store.
+      // Its readiness checks may fail only because they call an actor on this node.
       else if (lacksStore && (this.#joinedAt.get(nodeId) ?? -Infinity) > lostAt) replacements.push(witness);
     }
     const canTake = ({ askedAt, reach }: Witness) => reach.get(name) === "works" && this.#isFresh(askedAt);

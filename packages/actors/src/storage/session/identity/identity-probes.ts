@@ -6,7 +6,10 @@ import { originalOf } from "../../io/identity/identity-record.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 
 const TOPIC = "$stores";
-/** How long a node waits for another host to say whose signature it reads in its store, in milliseconds. */
+/**
+ * How long a node waits for another host to say which node id it reads in its store, in milliseconds. The response
+ * shows whether both have the same database.
+ */
 const RESPONSE_MS = 5_000;
 
 type Message =
@@ -14,8 +17,8 @@ type Message =
   | { readonly kind: "response"; readonly number: number; readonly signer: string };
 
 /**
- * Asks other hosts which node's signature they read in their stores, and responds to their questions. `StoreProofs`
- * uses the responses to tell the same database from a copy of it.
+ * Asks other hosts whether they can read the id (signature) that this node has written into its store, and responds to
+ * their questions. `StoreProofs` uses the responses to tell the same database from a copy of it.
  */
 export class IdentityProbes {
   readonly #services: ActorServices;
@@ -39,8 +42,9 @@ export class IdentityProbes {
   }
 
   /**
-   * Asks another host to read a copy of the identity record in its own store. Resolves with the id of the node that has
-   * written that copy last. Rejects if the host does not respond.
+   * Asks another host to read, in its own store, a record into which this node has written its id. Resolves with the
+   * node id that the host finds there, which shows whether both have the same database. Rejects if the host does not
+   * respond.
    */
   signerOf(host: string, tenant: string, { key }: RecordId): Promise<string> {
     const number = ++this.#questions;

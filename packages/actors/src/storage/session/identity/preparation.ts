@@ -1,30 +1,34 @@
 import { detached } from "@rollcall/core";
 
 /**
- * A store counts as slow if a new host has needed this long to identify it, in milliseconds. The host then also begins
- * its tenure before it takes keys, so that the first call does not wait for the tenure.
+ * A store counts as slow if a new host has needed this long to identify it, in milliseconds. The host then also writes
+ * its session lease before it takes keys, so that the first call does not wait for that.
  */
 const SLOW_MS = 500;
 /**
- * After so many failed attempts to identify its store, a new host stops preparing. One failure is not enough: the first
- * request includes a login, and can time out on a slow store.
+ * After so many failed attempts to identify its store, a new host no longer holds back from taking keys. One failure is
+ * not enough: the first request includes a login, and can time out on a slow store.
  */
 const MAX_FAILURES = 3;
 
 export interface PreparationContext {
   /**
    * @internal
-   * Called when this node begins or ends its preparation. Meanwhile it leaves the keys to the hosts that already use
-   * the store.
+   * Called when this node begins or ends its preparation: the first requests that it needs before it can load a record.
+   * Meanwhile it leaves the keys to the hosts that already use the store.
    */
   readonly onPreparing: (isPreparing: boolean) => void;
-  /** @internal Begins the tenure, and opens connections. */
+  /**
+   * @internal
+   * Writes this node's session lease and opens connections, so that the first calls need not wait for that.
+   */
   readonly warmUp: () => Promise<unknown>;
 }
 
 /**
  * Keeps the keys of a type on their hosts until a new host can load them. Its first load needs about ten requests in a
- * row: for the identity of the store, the proof and the tenure. On a slow store, calls cannot wait for so long.
+ * row: to identify the database, to prove that it is no copy, and to begin the session lease. On a slow store, calls
+ * cannot wait for so long.
  *
  * `/ready` does not wait for the preparation. A key that is loading for a call handles that call before it moves.
  */
@@ -39,7 +43,10 @@ export class Preparation {
     this.#begunAt = now;
   }
 
-  /** Begins the preparation, because another host has loaded an actor, and so can serve the keys meanwhile. */
+  /**
+   * Makes this node take no keys until it is ready to load records. Called when another host already uses the store,
+   * and so can serve the keys meanwhile.
+   */
   needed(): void {
     if (this.#phase !== "unneeded") return;
     this.#phase = "identity";
@@ -47,12 +54,13 @@ export class Preparation {
   }
 
   /**
-   * Called when this node's store is known to be the database of the other hosts. Ends the preparation. If the store is
-   * slow, the node first begins its tenure and opens connections.
+   * Called when this node's store is known to be the database of the other hosts, so that the node can take keys. If
+   * the store is slow, the node first writes its session lease and opens connections.
    */
   identified(now: number, isAlone: boolean): void {
     const isSlow = now >= this.#begunAt + SLOW_MS;
-    // A slow database also delays the join, so the other hosts may still be unknown.
+    // Do not end the preparation of a node that seems to be alone with a slow database. That also delays the join, so
+    // the other hosts may still be unknown.
     if (this.#phase === "tenure" || (this.#phase === "unneeded" && isSlow && isAlone)) return;
     if (this.#phase === "identity" && isSlow) {
       this.#phase = "tenure";

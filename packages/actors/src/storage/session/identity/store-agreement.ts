@@ -16,7 +16,10 @@ import {
 } from "./store-offers.js";
 import type { StoreProofs } from "./store-proofs.js";
 
-/** How long the first load waits for other hosts that do not say which store they have, in milliseconds. */
+/**
+ * How long the first load waits for other hosts to say or confirm which database they have, in milliseconds. It then
+ * goes ahead, unless a difference is known.
+ */
 const WAIT_MS = 2_000;
 /** The pause after a failed attempt to identify the store, or to prove that it is the cluster's. In milliseconds. */
 const RETRY_MS = 1_000;
@@ -28,8 +31,9 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly requests: StoreQueue;
   readonly proofs: StoreProofs;
   /**
-   * The key of this node's tenure in the store. It goes into the tag of the database, and tells the store objects of
-   * this node apart, because one store can be a copy of another.
+   * The key of this node's session lease in the store. It goes into the name (tag) under which the node gossips its
+   * database. Unlike the node's id, it tells the store objects of this node apart, of which one can be a copy of
+   * another.
    */
   readonly tenure: string;
   readonly owner: string;
@@ -39,11 +43,14 @@ export interface StoreAgreementContext extends PreparationContext {
    */
   readonly hasAccessRecord?: boolean;
   /**
-   * Called when this node becomes cordoned because it has another database, and when that ends. See
-   * {@link StoreAgreement.isAside}.
+   * Called when this node begins to leave its keys to other hosts because it has another database, and when that ends.
+   * See {@link StoreAgreement.isAside}.
    */
   readonly onAside: () => void;
-  /** Called when an actor is about to load. Has to call {@link StoreAgreement.want} for all types of the store. */
+  /**
+   * Called when an actor is about to load. Has to call {@link StoreAgreement.want} for all types of the store, so that
+   * the hosts settle on their database with one message.
+   */
   readonly onWanted: () => void;
 }
 
@@ -72,7 +79,8 @@ export class StoreAgreement {
    */
   problem: string | undefined;
   /**
-   * Whether this node is cordoned: it has the wrong database, and another host with the right one can take its keys.
+   * Whether this node leaves its keys to other hosts: it has the wrong database, and a host with the right one can take
+   * them.
    */
   isAside = false;
   /** Whether the hosts have settled on this node's database, so that actors may load from it. */
@@ -149,7 +157,7 @@ export class StoreAgreement {
     this.#endWaiting("this node no longer hosts it");
   }
 
-  /** @internal Schedules a new comparison of this node's database with the offers of the other hosts. */
+  /** @internal Schedules a new comparison of this node's database with the databases that the other hosts gossip. */
   reviewSoon(): void {
     this.#timer.ringBy(this.#context.services.node.clock.now());
   }
@@ -191,19 +199,20 @@ export class StoreAgreement {
     else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#context.proofs.sign());
     else if (user !== undefined)
       this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
-    // Verify the store while another host disputes it. An idle node would not notice that the other host is right.
+    // While another host reports a different database, check that this node's database has not been replaced. An idle
+    // node would not notice that by itself.
     const isDisputed = [...others.values()].some(({ kind }) => kind === "refused" || kind === "differs");
     if (isDisputed && this.#own === tag) this.#verify(now);
     this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user));
-    // Cordon this node only if another host can take the keys. Without another host, callers would wait in vain, and
-    // not learn why.
+    // Give this node's keys away only if another host can take them. Without another host, callers would wait in vain,
+    // and not learn why.
     this.#standAside(this.problem !== undefined && user !== undefined);
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
-    // Advertise no offer while this node's tag may still change, because each offer costs a message to every member.
-    // The tag may change while a joining node knows no other host, and while the node proves that it has their
-    // database.
+    // Do not gossip the name (tag) of this node's database while it may still change, because each change costs a
+    // message to every member. It may change while a joining node knows no other host, and while the node proves that
+    // it has their database.
     const isUnaware = user === undefined && services.node.member(self.id)?.status === "joining";
     const mayChangeTag = !this.isAgreed && (isUnaware || (this.#own !== tag && this.#lastAttempt === "running"));
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
@@ -217,8 +226,8 @@ export class StoreAgreement {
     const offered: Offer = { kind: "offered", tag: ownTag };
     const tag = this.#expected as Tag;
     const own: Offer = this.#isSettled ? { kind: this.problem === undefined ? "used" : "refused", tag } : offered;
-    // If the backend's access record in this database has admitted this node, the node has the right address. So only
-    // the databases that some host can use count, and one that has no users left need not be remembered.
+    // If this is the backend's database, which has admitted this node to the cluster, the node has the right address.
+    // So choose only among the databases that some host can use, and forget one that has no users left.
     const offers =
       this.#context.hasAccessRecord && !this.#isCopy
         ? [own.kind === "refused" ? offered : own, ...others].filter(usableTagOf)

@@ -1,8 +1,8 @@
 import { hashText } from "@rollcall/membership/internal";
 
 /**
- * A database, as hosts name it: the identity of the store, a dot, and a lineage. Hosts with the same lineage have seen
- * each other's writes, which tells a database from its copies.
+ * The name under which hosts gossip a database: the identity of the store, a dot, and a suffix. Hosts with the same
+ * suffix have seen each other's writes, which tells a database from its copies.
  */
 export type Tag = string;
 
@@ -32,7 +32,8 @@ export const tagOf = (storeId: string, nodeId: string): Tag => `${storeId}.${dig
 export const storeIdOf = (tag: Tag): string => tag.slice(0, tag.indexOf("."));
 
 /**
- * The tag of the database that the host of an offer can use. Undefined if the host is still asking, or has a wrong one.
+ * The name of the database that a host gossips and can use. Undefined if the host does not know its database yet, or
+ * cannot use the cluster's.
  */
 export const usableTagOf = (offer: Offer): Tag | undefined =>
   offer.kind === "offered" || offer.kind === "used" ? offer.tag : undefined;
@@ -47,9 +48,9 @@ export function parseOffer(text: string): Offer {
 }
 
 /**
- * Rewrites the offers for a database that was replaced, so that they count for its replacement. A database counts as
- * replaced only if a host that has had it says so, and no host still has it. So neither a new host nor an old one can
- * move the cluster to a wrong address.
+ * Rewrites what the hosts gossip about a database that was replaced, so that it counts as a vote for the replacement. A
+ * database counts as replaced only if a host that has had it says so, and no host still has it. So neither a new host
+ * nor an old one can move the cluster to a wrong address.
  */
 export function afterReplacements(offers: readonly Offer[]): Offer[] {
   const successors = new Map<string, string>();

@@ -4,7 +4,8 @@ import type { IdentityProbes } from "./identity-probes.js";
 import type { Tag } from "./store-offers.js";
 
 /**
- * Whether another host has the same database as this node, or only a copy of it. `unknown` if the proof was disturbed.
+ * Whether another host has the same database as this node, or only a copy of it. `unknown` if another node has
+ * overwritten the record with which that was tested.
  */
 type Verdict = "same" | "copy" | "unknown";
 
@@ -26,8 +27,8 @@ export class StoreProofs {
   readonly #probes: IdentityProbes;
   readonly #proving = new Map<Tag, Promise<Verdict>>();
   /**
-   * The copy of the identity record that this node has signed last, until a proof uses it. Using it saves the proof a
-   * write, and the first calls of a node wait for that proof.
+   * The record into which this node has last written its id, until another host is asked to read it. Using it saves the
+   * comparison of the databases a write, and the first calls of a node wait for that comparison.
    */
   #signed: RecordId | undefined;
 
@@ -37,7 +38,10 @@ export class StoreProofs {
     this.#probes = probes;
   }
 
-  /** Reads the identity of the store, and writes the id of this node into a copy of it. */
+  /**
+   * Reads the identity of the store, and writes this node's id into a record. Another host that finds the id there has
+   * the same database.
+   */
   async sign(): Promise<RecordId> {
     const requests = this.#requests;
     this.#signed = await requests.ask((_, request) => requests.store.sign(request));
@@ -45,8 +49,8 @@ export class StoreProofs {
   }
 
   /**
-   * Finds out whether a host that offers the database `tag` has the same database as this node, by asking whether it
-   * reads this node's signature. Rejects if the host does not respond.
+   * Finds out whether a host that gossips the database `tag` has the same database as this node, by asking whether it
+   * can read the id that this node has written. Rejects if the host does not respond.
    */
   prove(tag: Tag, host: string, owner: string): Promise<Verdict> {
     const proving = this.#proving.get(tag) ?? this.#ask(host, owner).finally(() => this.#proving.delete(tag));
@@ -59,7 +63,8 @@ export class StoreProofs {
     const copy = this.#signed ?? (await this.sign());
     this.#signed = undefined;
     if ((await this.#probes.signerOf(host, owner, copy)) === this.#selfId) return "same";
-    // Count the store as a copy only if the signature is still there: another node may have overwritten it.
+    // Conclude that the host has only a copy of the database only if this node's id is still in the record: another
+    // node may have overwritten it.
     const signer = await requests.ask((_, request) => requests.store.signerOf(copy, request));
     return signer === this.#selfId ? "copy" : "unknown";
   }
