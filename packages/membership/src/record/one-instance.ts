@@ -93,8 +93,8 @@ export interface ViewOfAccuser {
  */
 export function confirmedUntil({ electionMs, graceMs, undisputedMs }: RecordTimes, view: ViewOfAccused): number {
   const { disputedUntil, hasEnded, isMajority, missingSince, undisputedUntil } = view;
-  // Do not go on for the grace period if the missing member refuses connections, because a proxy in front of this node
-  // may be what refuses. The other members then take this node for ended, and do not wait for it.
+  // Allow no grace if the missing member refuses connections. What refuses may be a proxy in front of this node. The
+  // other members then take this node for ended, and remove it without waiting for it to stop.
   const graceUntil = missingSince + (hasEnded ? 0 : graceMs);
   const until = Math.max(graceUntil, Math.min(undisputedUntil, missingSince + undisputedMs), disputedUntil);
   return until + (isMajority ? electionMs : 0);
@@ -134,7 +134,8 @@ export function stoppedWithinMs({ stoppedMs }: RecordTimes): number {
  * `accusedAt`, and none of them has shown that it runs by ending that accusation.
  *
  * @param withinMs how long the members may run after their last read, by their entries in the record
- * @param freeLeaseTtlMs the time to live of the lease of the formation, if step 5 applies
+ * @param freeLeaseTtlMs the time to live of the lease of the formation. Pass it only if that lease is free, and this
+ *   shortens the wait (see `ClusterPromise.endsWithLease`)
  */
 export function replaceableAt(accusedAt: number, withinMs: number, freeLeaseTtlMs?: number): number {
   // Wait less if the lease of the formation, which shows that a cluster runs, is free. Its holder has given it up a

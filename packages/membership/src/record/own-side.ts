@@ -8,7 +8,8 @@ import { type ClusterRecord, isListed, type Weight } from "./cluster-record.js";
  *
  * - `member`: it is listed and has been up. It accuses, objects, removes and admits.
  * - `guest`: it reaches such a member, and waits to be admitted.
- * - `successor`: it reaches no such member, and misses no listed node. It admits itself and others.
+ * - `successor`: it reaches no such member, and each listed node is either reachable or known to be down. It inherits
+ *   the record, and admits itself and others.
  * - `outsider`: the record is empty, or lists a cluster that this node does not reach.
  */
 export type Role = "member" | "guest" | "successor" | "outsider";

@@ -18,13 +18,13 @@ export interface RecordView {
    */
   readonly mayForm: boolean;
   /**
-   * Whether something keeps this node from even trying to form a cluster. It then does not try to replace the recorded
-   * cluster, and only dials its nodes to join them.
+   * Whether this node must not even try to form a cluster, for example because it has just found that one runs. It then
+   * does not try to replace the recorded cluster, and only dials its nodes to join them.
    */
   readonly isHeldBack: boolean;
   /**
-   * Whether a handshake of this node has failed for a secret, a certificate or an admission hook. A process that a
-   * running cluster has refused must not form the next one.
+   * Whether a handshake of this node has failed because of a wrong secret or certificate, or because an admission hook
+   * has refused it. A process that a running cluster has refused must not form the next one.
    */
   readonly wasRefused: boolean;
   /** The wall-clock time, in milliseconds since the epoch. It only numbers the first revision of a new cluster. */
@@ -134,12 +134,15 @@ export type RecordOutput =
    */
   | { readonly kind: "dial"; readonly to: { readonly host: string; readonly port: number; readonly id?: string } }
   /**
-   * Pings all members, to find out which of them are missing. With `needsAck`, only a response shows that a member is
-   * present.
+   * Pings all members, to find out which of them are missing. With `needsAck`, only the response to a ping shows that a
+   * member is present. Its other messages do not, because it may not hear this node.
    */
   | { readonly kind: "callRoll"; readonly needsAck: boolean }
   | { readonly kind: "down"; readonly nodeIds: readonly string[] }
-  /** Downs this node itself. With `isAtOnce`, the node has nothing to tell other nodes before it ends. */
+  /**
+   * Downs this node itself. With `isAtOnce`, the node releases the lease of the formation first, and then skips
+   * `settings.onDown.delayMs`, because it has nothing to tell other nodes.
+   */
   | { readonly kind: "expel"; readonly reason: string; readonly isAtOnce?: boolean }
   /**
    * Says whether this node should ask for the lease of the formation, which shows that a cluster runs. See

@@ -43,7 +43,8 @@ export const SELF_FENCE_MS = INTERRUPTION_MS + 2 * POLL_MS + RESPONSE_MS;
 export interface RecordTimes extends SideTimes {
   /**
    * How long a node that misses a member may run its instances without reading the record: 1.5 s. After that, a read
-   * has to show that the node is not about to be removed.
+   * has to show that the node is not about to be removed. There is no such grace if the member refuses connections. A
+   * majority gets `electionMs` more, and normally is not suspended at all for a member that refuses connections.
    */
   readonly graceMs: number;
   /**
@@ -57,8 +58,9 @@ export interface RecordTimes extends SideTimes {
    */
   readonly confirmedMs: number;
   /**
-   * For how long after a member went missing a node may run its instances on the strength of reads that find no node
-   * accused in the record: 3.6 s. The limit lets the other side remove the node sooner after an outage of the registry.
+   * A further limit on `confirmedMs`, for reads that find no node accused in the record. They let a node run its
+   * instances only until this long after it began to miss a member: 3.6 s. The other side can then remove the node
+   * sooner after an outage of the registry (`one-instance.ts`, step 4).
    */
   readonly undisputedMs: number;
   /**

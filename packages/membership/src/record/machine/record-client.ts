@@ -68,8 +68,8 @@ export class RecordClient {
   #expected: { readonly version: string | undefined } | undefined;
   #learntAt = -Infinity;
   /**
-   * Open requests that were sent before this time count as lost, because a later request has overtaken a read. They are
-   * left to their timeouts, and new requests do not wait for them.
+   * Open requests that were sent before this time count as lost. It moves when a request succeeds while a much older
+   * read is still open. Lost requests are left to their timeouts, and new requests do not wait for them.
    */
   #lostBefore = -Infinity;
   #writableAt = -Infinity;

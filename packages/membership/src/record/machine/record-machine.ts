@@ -58,8 +58,8 @@ export class RecordMachine {
   readonly #outputs: RecordOutput[] = [];
   readonly #emit: Emit = (output) => void this.#outputs.push(output);
   /**
-   * Whether the record belongs to this node's cluster, and so decides its partitions: it has listed a member that this
-   * node knows, since the cluster last had to use leases instead.
+   * Whether the record is that of this node's own cluster, and so decides which side of a partition stays. Set when the
+   * record lists a member that this node knows. Cleared when the record is missing, or says that leases decide instead.
    */
   #isOurs = false;
   /**
@@ -131,8 +131,8 @@ export class RecordMachine {
     if (this.#isOurs || this.#listsKnownMember) return true;
     const { selfId, table } = this.#side;
     if (this.#side.isUp(selfId)) return false;
-    // Leases replace the record as the arbiter only in a running cluster. A node whose members have all gone has to
-    // write a new record, or take over the existing one.
+    // Only a running cluster can have leases decide instead of the record. If this node is not up and knows no member
+    // that is, the record decides: the node has to write a new one, or take over the existing one.
     return this.#client.readAt === -Infinity || table.lastUpNumber === 0 || ![...table.members()].some(counts);
   }
 
@@ -148,8 +148,8 @@ export class RecordMachine {
   get findsRivals(): boolean {
     const role = this.#role;
     if (role === "outsider") return promiseOf(this.record) !== undefined || this.#writer.succession.hasSeenLastLeave;
-    // The record cannot show a cluster of nodes that do not keep it, and such nodes may have formed one since. They
-    // would hold the lease of the formation under another name than that in the record.
+    // Nodes that do not use the record, such as those of an older release, may have formed a cluster that the record
+    // does not show. They would hold the lease of the formation under another name than the record's `owner`.
     return role === "successor" && this.#view.formation.refusedAs !== this.record?.owner;
   }
 
@@ -214,7 +214,8 @@ export class RecordMachine {
         break;
       case "acked":
         // Count the ack of a ping like the message `vouch`: both say that the member has not removed this node, so that
-        // a suspended node can resume. A busy node would read a `vouch` too late.
+        // a suspended node can resume. A `vouch` counts only within `graceMs` of the question, and a busy node may read
+        // it later than that.
         for (const id of input.nodeIds) this.#confirmation.vouched(id, now, now);
         break;
       case "dialled":
@@ -349,8 +350,8 @@ export class RecordMachine {
     const { id: selfId } = this.#own;
     const isOutside = !isListed(record, selfId) && this.#role === "outsider";
     if (record.id !== (this.#listedIn ?? record.id)) {
-      // Take a record with another id for a foreign cluster's only if the record decides partitions. While leases
-      // decide instead, a record lists no node, and can be a later one of this node's own cluster.
+      // Another id does not prove that a different cluster has written the record. While leases decide partitions, the
+      // record lists no node, and this node's own cluster may have written it. So check the arbiter, too.
       const isForeign = isOutside && record.arbiter === "record" && this.#side.isUp(selfId);
       const wasSuspended = this.#confirmation.needsWitnesses || this.#selfFencing.hasLapsed;
       if (isForeign || wasSuspended || record.tombstones.includes(selfId))
@@ -363,7 +364,11 @@ export class RecordMachine {
     return "the other members could not reach this node, and have removed it from the member list";
   }
 
-  /** Decides what to write, whom to ask, and when to read the record next. */
+  /**
+   * Does all work that is due: downs removed members, starts the next write of the record, and plans the next read. If
+   * this node is suspended because members may have removed it, asks them whether it is still a member, so that it can
+   * resume. A node that is down only gives up its lease, and writes {@link recordAfterLeave} if there is one.
+   */
   #review(now: number): void {
     const { id: selfId } = this.#own;
     const { readAt, record } = this.#client;
@@ -406,8 +411,8 @@ export class RecordMachine {
       const usualMs = Math.min(RESPONSE_MS, Math.max(RETRY_MS, (RESPONSE_MS * table.size) / 100));
       client.follow(isAlert ? TICK_MS : usualMs, now);
     } else {
-      // While nothing is in doubt, the leader reads once per poll, and all other members together read as often. A
-      // member that suspends itself without the registry has to read once per poll itself.
+      // While nothing is in doubt, the leader reads every `POLL_MS`, and all other members together read about as
+      // often. A member that suspends itself when it cannot read the record has to read every `POLL_MS`, too.
       const everyMs = leaderId === selfId || this.#selfFencing.binds(client.record) ? POLL_MS : POLL_MS * table.size;
       const restMs = this.problem === undefined ? everyMs : Math.min(everyMs, INTERRUPTION_MS);
       client.follow(restMs, now);

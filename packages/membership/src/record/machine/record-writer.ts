@@ -62,7 +62,7 @@ export class RecordWriter {
    * Decides what this node has to write into the record now, and starts that write.
    *
    * @param role undefined while leases, and not the record, decide a partition
-   * @returns whether something is left to do
+   * @returns whether this node still has something to write, so that the caller should call again soon
    */
   act(role: Role | undefined, record: ClusterRecord | undefined, now: number): boolean {
     const { selfFencing, client, confirmation, own, side, view } = this.#context;
@@ -82,8 +82,8 @@ export class RecordWriter {
     if (selfFencing.lacksLease && selfFencing.isValid(now) && client.canRead) this.holder.askAfresh(now);
     const isSure = !standsAccused && (missing.size === 0 || confirmation.isValid(now));
     if (table.lastUpNumber > 0) this.holder.keep(leaderId === own.id, isSure, now);
-    // After a write that removes nodes, ask again for the lease of the formation, which shows that the cluster runs. A
-    // removed node releases the lease if it is the last that has taken it.
+    // After a write that removes nodes, take the lease of the formation again, which shows that the cluster runs. If a
+    // removed node was the last to take that lease, it would otherwise release it when it goes down.
     if (next !== undefined)
       client.write(next, now, next.tombstones === record.tombstones ? [] : [{ kind: "retakeLease" }]);
     return next !== undefined || (role !== "guest" && !standsAccused && this.#enrol(record, rank, now));
@@ -91,7 +91,8 @@ export class RecordWriter {
 
   /**
    * Writes a revision for a member that cannot reach the registry, if it directly follows the record that this node
-   * knows. That is the condition of the member's own write. Otherwise sends the member that record.
+   * knows. The member's own compare-and-set would have had the same condition. Otherwise sends the member the known
+   * record, so that it can try again.
    */
   writeFor(member: UniqueNode, next: ClusterRecord, now: number): void {
     const { client, emit, side } = this.#context;
@@ -102,8 +103,9 @@ export class RecordWriter {
   }
 
   /**
-   * Follows up a successful write: logs it, and sends a changed list of members to the members that have to know it,
-   * because they may not reach the registry themselves.
+   * Follows up a successful write: logs it, and sends a changed list of members to the leader and the newly listed
+   * members, because they may not reach the registry themselves. If the id or the arbiter of the record has changed,
+   * all reachable members get it.
    */
   written({ afterwards, before, next }: Write): void {
     const { emit, own, side, view } = this.#context;

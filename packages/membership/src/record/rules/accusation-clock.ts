@@ -23,7 +23,10 @@ export interface Suspect {
   readonly missingSince: number;
   readonly hasEnded: boolean;
   readonly isByMinority: boolean;
-  /** When the accuser last missed most members, so that the accused may be in a majority. See `ViewOfAccuser`. */
+  /**
+   * When the accuser last missed most members. The accused may then be in a majority, which runs its instances for
+   * longer, so the removal has to wait longer too.
+   */
   readonly missedMostAt: number;
 }
 
@@ -35,8 +38,8 @@ interface SeenAccusation {
   readonly revision: number;
   readonly at: number;
   /**
-   * Since when the record had held no accusation before this one. A long time without one can shorten the wait before
-   * the removal.
+   * The start of the time without any accusation that came before this accusation. If that time was long, the node can
+   * be removed sooner (`one-instance.ts`, step 4).
    */
   readonly calmSince: number;
   /**
@@ -136,8 +139,9 @@ export class AccusationClock {
     // Remove no node right after an outage of the registry. The accused may notice later that the registry is back, and
     // the network may have come back with it.
     const earliest = this.#registry.worksSince + RESPONSE_MS;
-    // A node that seems to have ended gets only a short time to object to its removal: if it runs, it has lost most
-    // connections, and reads the record very often. The members of an accused majority have not, so they get longer.
+    // A node that seems to have ended gets only a short time to object to its removal. If it runs after all, it has
+    // lost most of its connections, and so reads the record very often. If the accuser is in a minority, the accused
+    // may still have most of its connections and read less often, so it gets longer.
     if (this.isEnded(suspect)) return Math.max(earliest, readableAt + POLL_MS + (isByMinority ? RESPONSE_MS : 0));
     const stoppedAt = removableAt(this.#times, { ...suspect, accusedAt: seen.at, calmSince: seen.calmSince });
     // Wait twice as long if a minority wants to remove a node that has shown in the record that it runs. If most nodes

@@ -18,7 +18,8 @@ export interface ConfirmationContext {
  */
 export class Confirmation {
   /**
-   * From when this node has to suspend its instances, as of the last {@link review}. Infinite if nothing limits them.
+   * From when this node has to suspend its instances, as of the last {@link review}. Infinite if it may go on without a
+   * limit, as when no member is missing.
    */
   until = Infinity;
   readonly #context: ConfirmationContext;
@@ -72,8 +73,8 @@ export class Confirmation {
 
   /**
    * Notes that a member has said that it has not removed this node (it has vouched), so that this node no longer stays
-   * suspended because of that member. The member now waits for this node before it gives a shard to a new owner, but
-   * not for ever. So only a response within `graceMs` counts.
+   * suspended because of that member. The statement gets outdated, because the member may still remove this node later.
+   * So it counts only if it arrives within `graceMs` of the question.
    */
   vouched(nodeId: string, askedAt: number, now: number): void {
     if (now - askedAt < this.#context.times.graceMs) this.#witnesses.delete(nodeId);
@@ -132,7 +133,8 @@ export class Confirmation {
       if (until <= now && !this.#witnesses.has(id)) this.#witnesses.set(id, since + times.patienceMs - times.noticeMs);
       earliest = Math.min(earliest, until);
     }
-    // Stop waiting to hear from a member that is down only if it went down before it could have removed this node.
+    // A member that is down cannot say whether it has removed this node. If it is down before it could have done so,
+    // this node need not stay suspended for it. Otherwise only the record can tell.
     for (const [id, until] of this.#witnesses) if (now < until && side.isGone(id)) this.#witnesses.delete(id);
     return this.needsWitnesses ? Math.min(earliest, now) : earliest;
   }

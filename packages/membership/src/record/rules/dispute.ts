@@ -105,8 +105,9 @@ export class Dispute {
   }
 
   /**
-   * Whether most listed nodes are silent, so that they may be a majority that goes on for longer, and has to be waited
-   * for. A majority of an older release does not count, because it goes on no longer than other nodes.
+   * Whether most listed nodes are silent. They may then be a majority, which runs its instances for `electionMs`
+   * longer, so this node has to wait longer before it removes them. False if all of them are of an older release
+   * (without a `promise`), which does not take that extra time.
    */
   #missesMost({ members }: ClusterRecord): boolean {
     const { accusations, side } = this.#context;
@@ -148,8 +149,8 @@ export class Dispute {
   }
 
   /**
-   * Returns the accuser's next revision, which repeats or updates its accusation, and removes the members whose time is
-   * over. Undefined if nothing is due.
+   * Returns the accuser's next revision, which repeats or updates its accusation, and removes the accused members that
+   * it has waited for long enough. Undefined if nothing is due.
    */
   #pursue(record: ClusterRecord, own: Accusation, ids: readonly string[], now: number): ClusterRecord | undefined {
     const { accusations, side } = this.#context;

@@ -100,8 +100,8 @@ export class Enrolment {
   }
 
   /**
-   * Brings the record's list of members up to date, or lets leases decide a partition instead if a new member does not
-   * use the record.
+   * Brings the record's list of members up to date. If a new member does not use the record, as one of an older
+   * release, writes instead that leases decide partitions.
    *
    * @returns the revision to write. Undefined if nothing can change yet, as while the new members have not sent their
    *   entries

@@ -54,7 +54,8 @@ export class FormationHolder {
    * Tries to get the lease of the formation for a node that has lost its cluster before it was admitted, so that the
    * node can found a new one. Only the leader tries.
    *
-   * @returns whether no other cluster holds the lease
+   * @returns whether this node may found a cluster: it holds the lease, after it has given a running cluster the time
+   *   to take it (see `LateAcquisition`)
    */
   acquire(isLeader: boolean, now: number): boolean {
     this.#lateAcquisition = isLeader ? (this.#lateAcquisition ?? new LateAcquisition(this.#lease)) : undefined;

@@ -99,7 +99,7 @@ export class Predecessors {
   /**
    * Notes the result of a dial to a listed node.
    *
-   * @returns whether {@link dialAll} has waited for the result
+   * @returns whether the result was noted, which it is only for a dial by {@link dialAll}
    */
   dialled(nodeId: string, presence: Presence): boolean {
     const predecessor = this.#all.get(nodeId);
@@ -129,9 +129,9 @@ export function hasEnded({ isNeighbour, presence }: Predecessor): boolean {
 }
 
 /**
- * Whether a listed node has had the chance to let this node join, and has not done so. Until then, a new process does
- * not conclude from a free lease that the cluster has gone. An open dial gets `RESPONSE_MS`, because the listed node
- * may have to ask its database first.
+ * Whether this node has tried to join a listed node, without success. Until it has tried all of them, a new process
+ * does not conclude from a free lease of the formation that the cluster has gone. A first dial without a result counts
+ * after `RESPONSE_MS`, because the listed node may have to ask its database before it responds.
  */
 export function isTried({ dialledAt, isDialling, presence }: Predecessor, now: number): boolean {
   return presence === undefined ? isDialling && now >= dialledAt + RESPONSE_MS : presence !== "joined";

@@ -49,9 +49,9 @@ export class SelfFencing {
     const { own, side, view } = this.#context;
     const isListedAlone = record?.members.every((entry) => shareMachine(own, entry)) !== false;
     const entryOf = ({ node }: Member) => record?.members.find(({ id }) => id === node.id) ?? node;
-    // Check the membership as well as the record: another process of this machine may have removed the last other
-    // machine from the record. A process that has restarted on the other machine still counts while it responds,
-    // although it cannot be admitted without the registry.
+    // The record as this node has last seen it may be outdated: another process of this machine may have removed the
+    // last member on another machine since. So check the membership, too. There, a joining process on another machine
+    // counts while it responds, because it may have restarted, and cannot be admitted without the registry.
     const isElsewhere = (member: Member) =>
       !shareMachine(own, entryOf(member)) && (counts(member) || side.has(member.node.id));
     const isOneMachine = ![...view.table.members()].some(isElsewhere);

@@ -17,9 +17,8 @@ import {
 } from "./predecessors.js";
 
 /**
- * After an outage of the registry, a running cluster needs this long to reach it and to take its lease again. A new
- * process does not take the cluster's place before then, unless it has other evidence than the cluster's silence in the
- * record. In milliseconds.
+ * The time that a running cluster gets after an outage of the registry, to reach it and take its lease again. Until
+ * then, a new process does not take an unanswered accusation as a sign that the cluster has gone. In milliseconds.
  */
 const RETURN_MS = INTERRUPTION_MS + RESPONSE_MS;
 
@@ -103,7 +102,8 @@ export class Succession {
 
   /**
    * Whether this node has to leave the lease of the formation to a cluster that has turned out to run. It does so for
-   * the lease's whole time to live, because a cluster that is only forming first leaves a free lease to others, too.
+   * the lease's whole time to live. That gives time even to a cluster that is still forming, which waits before it uses
+   * a free lease (see `OFFER`).
    */
   yieldsLease(now: number): boolean {
     return this.#refutedAt !== undefined && now < this.#refutedAt + this.#context.view.formation.lease.ttlMs;
@@ -135,7 +135,8 @@ export class Succession {
    * Takes the next step towards replacing the recorded cluster: dials its nodes, accuses them in the record of being
    * missing, and founds a new cluster when the wait is over.
    *
-   * @param leaseOwner the name under which this node holds the lease of the formation, if it may form a cluster by that
+   * @param leaseOwner the name under which this node holds the lease of the formation. Undefined unless it holds that
+   *   lease, and meets the other conditions for forming a cluster
    * @returns the revision to write. Undefined if there is nothing to write
    */
   next(record: ClusterRecord, leaseOwner: string | undefined, now: number): ClusterRecord | undefined {
@@ -153,9 +154,9 @@ export class Succession {
     const isLeaseFree = hasLease && all.every((each) => isTried(each, now) && (promise === undefined || !runs(each)));
     const byProof = this.#dueByProof(record, all);
     const byPromise = promise && this.#dueByPromise(record, all, promise, isLeaseFree);
-    // Go by a free lease of the formation alone to conclude that the cluster has gone, if its nodes have not all
-    // promised to read the record regularly, or have refused this process. A refused process only has to know when to
-    // end, and an end that comes too early does no harm.
+    // In two cases, a free lease of the formation is enough to conclude that the cluster has gone. If its nodes have
+    // not all promised to read the record regularly, an accusation would show nothing. And if they have refused this
+    // process, the process only ends, which does no harm if it comes too early.
     const isByLease = isLeaseFree && (promise === undefined || this.#isRefused);
     this.#dueAt = Math.min(byProof ?? Infinity, byPromise ?? Infinity);
     const ids = all.map(({ member }) => member.id);
