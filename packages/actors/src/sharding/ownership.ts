@@ -143,8 +143,8 @@ export class Ownership {
   }
 
   /**
-   * @internal Resolves when all members have responded to a trial claim (see `PreVote`). They have then also read all
-   * earlier claims of this node, so the caller can tell whether they keep up with its messages.
+   * @internal Resolves when all members have granted a trial claim (see `PreVote`), and so have also read all earlier
+   * claims of this node. The caller can time this round trip, to tell whether the members keep up with its messages.
    */
   async preVoted(): Promise<void> {
     this.#preVote.ask();
@@ -166,8 +166,9 @@ export class Ownership {
     for (const [shard, message] of messages) {
       if (message.kind === "grant" && type === TRIAL_TYPE) this.#preVote.granted(from, message.claim);
       if (message.kind !== "claim") continue;
-      // Defer the grant while a member that is down may still run the shard, or the views differ. This node does not
-      // host the type, but it may be the last node that has heard from the former owner.
+      // Defer the grant while a member that is down may still run the shard, or the claimant knows other members than
+      // this node. That matters although this node does not host the type: it may have heard from the former owner more
+      // recently than the claimant has.
       if (this.#guard.keepsOneSide && !message.active) {
         view ??= this.#grantors().view;
         const isDeferred = !this.#guard.mayTakeOver || message.view !== view;
@@ -274,7 +275,7 @@ export class Ownership {
     const { member, members, self, standing } = this.#services.node;
     const [type, shard] = slotOf(name);
     const next = nextOwner(type, shard);
-    // Make no offer if the next owner is of the first release. Such a node gets the state with a grant.
+    // Make no offer if the next owner is of an older release that cannot fetch states. It gets the state with a grant.
     if (next !== undefined && next !== self.id && !holdsStates(next)) {
       return { nodes: [], isExpected: standing(next) === "member" };
     }

@@ -78,7 +78,7 @@ export class ShardContext implements OwnershipMachineContext {
     this.yieldMs = hasManyShards ? YIELD_MS : singletons.claimRetryMs;
     this.floor = fences?.floor;
     this.downs = fences?.downs;
-    // Many shards move at once, so each pauses only when its next owner is ready.
+    // With this function set, a shard stops only when its next owner has claimed it, and `Takeovers` paces the claims.
     if (hasManyShards) this.mayTakeOver = this.#mayTakeOver;
   }
 

@@ -271,8 +271,9 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const changed: Shard[] = [];
     const inUse: number[] = [];
     for (const [number, message] of messages) {
-      // Do not stop the actors of many shards for one claim, because all would pause at once. Ask for single claims
-      // instead, which the next owner or `DeferredClaims` paces. A cordoned node serves no calls anyway.
+      // Do not stop the actors of many shards for one bulk claim, because all would pause at once. `DeferredClaims` may
+      // take shards, to stop them one at a time. For the other shards in use, ask the claimant to claim them one by
+      // one. A cordoned node skips that request, because it serves no calls anyway.
       const isBulk = message.kind === "claim" && !message.active && message.slots !== undefined;
       const named = message.slots ?? [number];
       const numbers = (message.kind === "claim" && this.#deferred?.take(from, message, named)) || named;
@@ -323,7 +324,7 @@ export class ShardGroup implements ShardHost, ActivationHost {
     const isUnclaimed = shard.machine.phase === "idle" && shard.calls.size > 0;
     if (isUnclaimed || this.takeovers.isWaiting(shard)) shard.update((machine, now) => machine.proceed(now));
     else if (shard.calls.size === 1 && shard.machine.phase === "claiming") {
-      // Repeat the claim for the first waiting call. The owner may have deferred the claim of an unused shard.
+      // Send the claim again now that a call waits. The owner may have put off the earlier claim, which was not urgent.
       shard.update((machine, now) => machine.askAgain(now));
     }
   }
@@ -431,8 +432,9 @@ export class ShardGroup implements ShardHost, ActivationHost {
   }
 
   /**
-   * Reviews only the shards whose chosen owner may have changed. The choices change each time a single shard delays its
-   * move, and that does not affect the other thousand shards.
+   * Saves work after a change of `type.choices()`, by reviewing only the shards whose chosen owner may have changed.
+   * That result also changes when a host announces that it keeps a single shard for now, which does not affect the
+   * other shards.
    */
   #reviewChoices(): void {
     const mayMove = (shard: Shard) => {
@@ -458,7 +460,10 @@ export class ShardGroup implements ShardHost, ActivationHost {
     for (const shard of singles) step(shard);
   }
 
-  /** Passes the new state of these machines on to the timer, waiting calls, the storage and workers. */
+  /**
+   * Lets everything that depends on these shards react, after their state machines may have changed: a leave in
+   * progress, queued takeovers, the timer, waiting calls, the storage and the workers.
+   */
   #settled(shards: readonly Shard[]): void {
     this.#leave.settled?.(shards);
     const now = this.services.node.clock.now();

@@ -10,10 +10,12 @@ interface Instance extends ActivationHooks {
 const HOOKS = ["onStart", "onActivate", "onPassivate", "onStop", "onAlarm"] as const;
 
 /**
- * Derives the class that a shard instantiates from the program's actor class. Its `onStart` and `onStop` lead to the
- * {@link Activation} of the instance, which calls the program's `onStart`, `onActivate`, `onPassivate` and `onStop`.
+ * Returns a subclass of the program's actor class, which puts the {@link Activation} of each instance in control of its
+ * start and stop. The subclass overrides `onStart` and `onStop` to call the activation, which in turn calls the
+ * program's `onStart`, `onActivate`, `onPassivate` and `onStop`.
  *
- * @param isAlways whether instances without hooks get these two methods, too. Otherwise they avoid that cost
+ * @param isAlways whether to override the two methods even if the class has no hooks. Otherwise such a class avoids
+ * that cost
  */
 export function activationClass(
   actor: ActorClass,
@@ -23,7 +25,10 @@ export function activationClass(
 ): ActorClass {
   const Base = actor as unknown as new (...args: unknown[]) => Instance;
   const prototype = Base.prototype as ActivationHooks;
-  /** The activation of each instance. Not by name: an abandoned instance can stop after the next one has its name. */
+  /**
+   * The activation of each instance. A lookup by name would not do for `onStop`: an instance that was given up can stop
+   * after the next instance has started under the same name.
+   */
   const activations = new WeakMap<object, Activation>();
   /**
    * The program's own `onStart` and `onStop`, for each instance that defines a hook as a field. A field would hide the

@@ -2,8 +2,9 @@ import type { Delivery } from "../../kernel/index.js";
 import type { Activation, ActivationHost } from "./activation.js";
 
 /**
- * Frees the actors of one type from methods and handlers that never end. A call hangs if no caller waits for it, and
- * other calls wait behind it. It is reported after the default timeout of a call, and given up after `hookTimeoutMs`.
+ * Frees the actors of one type from methods and handlers that never end. A call counts as hung if no caller waits for
+ * it any more, while other calls wait behind it. It is logged after the default timeout of a call. After
+ * `hookTimeoutMs` the instance is given up, unless it has the only copy of its state.
  *
  * The time counts from the start of the method. When the instance is given up, the method's signal aborts, `onStop`
  * runs, and the instance cannot write any more.

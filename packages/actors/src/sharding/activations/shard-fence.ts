@@ -24,11 +24,13 @@ export interface FencedShard {
 }
 
 /**
- * Confirms that this node still owns a shard, and gets the shard a new fence (fencing token).
+ * Confirms that this node still owns a shard, and gets the shard a new fence (fencing token) when its fence may be
+ * outdated.
  *
- * After a partition in which both sides went on, the storage can have a higher fence than the side that remains. An
- * actor whose write is refused stops itself, or fails to start. So the fence is *in doubt* when an actor that has read
- * the fence ends in that way, and the next instance of that actor waits for a new fence.
+ * After a partition in which both sides went on, a system that checks fences may have seen a higher fence from the
+ * other side, and refuses the writes of the side that remains. An actor whose write is refused stops itself, or fails
+ * to start. So the fence is *in doubt* when an actor that has read the fence ends in that way, and the next instance of
+ * that actor waits for a new fence.
  */
 export class ShardFence {
   readonly #shard: FencedShard;

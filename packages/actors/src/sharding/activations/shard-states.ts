@@ -236,8 +236,8 @@ export class ShardStates {
     }
     const states = new Map(this.#states);
     for (const [name, state] of states) if (state instanceof Unreadable) states.set(name, sendable(state));
-    // Send the ages of the states, for `expireMs`, only if no member is of an older release. Such a node would use the
-    // states, and pass their outdated ages on.
+    // Send the ages of the states, for `expireMs`, only if no member is of an older release. Such a node does not know
+    // the key `AGES`. Its actors would replace the states, and it would pass the old ages on with the new states.
     if (this.#leftAt !== undefined && type.mayKeep?.()) {
       const now = services.node.clock.now();
       states.set(AGES, new Map([...this.#leftAt].map(([name, at]) => [name, now - at])));
@@ -254,7 +254,8 @@ export class ShardStates {
   }
 
   /**
-   * Logs and returns true if a singleton must drop its alarms, because an older host would pass them to `onActivate`.
+   * Whether a singleton has to move without its alarms, because a host of an older release would mistake them for a
+   * part of the state, and pass them to `onActivate`. If so, logs the loss.
    */
   #losesAlarms(): boolean {
     const { services, type } = this.#host;
@@ -302,8 +303,9 @@ export class ShardStates {
 }
 
 function singleStates(name: string, value: unknown): Map<string, unknown> {
-  // Tell a plain state from the wrapper that carries a state with its alarms: the wrapper has a Map under `ALARMS`.
-  // Nodes of earlier releases do not wrap a state that has this key itself, but no parsed JSON has a Map there.
+  // A singleton's state arrives either plain, or in a wrapper object that has a Map under `ALARMS`. The key alone does
+  // not tell them apart, because an earlier release sends a state plain even if it has this key. Such a state may be
+  // parsed JSON, but JSON never yields a Map.
   if (!(Object(value)[ALARMS] instanceof Map)) return new Map([[name, value]]);
   const { state, ...entries } = value as Record<string, unknown>;
   const states = new Map(Object.entries(entries));
@@ -322,8 +324,9 @@ export function countStates(services: ActorServices, bytes: Uint8Array): number 
 }
 
 /**
- * Whether the packed states of a shard were left by actors with a store, to warn that the store has not saved them when
- * they are lost. It reads that from the bytes, so it also works for a type that this node does not host.
+ * Whether the packed states of a shard come from a type with a store. These states are results of `onPassivate`, which
+ * a store never saves. The program may expect otherwise, so the node warns when it loses them. The function reads the
+ * bytes alone, so it also works for a type that this node does not host.
  */
 export function hasStoreMark(services: ActorServices, bytes: Uint8Array): boolean {
   try {

@@ -27,8 +27,9 @@ export interface ShardType<Activation> extends OwnershipLimits {
   /** The node that should own a shard. */
   readonly choose: (shard: number) => string | undefined;
   /**
-   * Returns a value that changes whenever `choose` may give other results, so that the group can skip needless reviews.
-   * It is called before each decision, and may call `review` of the group.
+   * Returns a value that changes whenever `choose` may give other results, so that the `ShardGroup` can skip needless
+   * reviews of its shards. The call also brings `choose` up to date, and may call `review` of the group. That is why
+   * the group calls it before its decisions even where it ignores the result.
    */
   readonly choices: () => unknown;
   /**
@@ -55,8 +56,8 @@ export interface ShardType<Activation> extends OwnershipLimits {
   /** Called when an actor starts, before it counts as running. */
   readonly onStart?: (activation: Activation) => void;
   /**
-   * Called with the shards that stay on this node for now, although `choose` names another node. The kind has to make
-   * callers send their calls for those shards to this node.
+   * Called with all shards that stay on this node for now, although `choose` names another node. The implementation has
+   * to tell the other nodes, so that they keep sending their calls for those shards to this node.
    */
   readonly onKept?: (shards: ReadonlySet<number>) => void;
   /**

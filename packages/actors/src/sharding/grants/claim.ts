@@ -57,8 +57,9 @@ export interface Claim {
    */
   readonly ownMoves: number;
   /**
-   * Whether the claim can yield a fencing token. That needs the floor (the number that tokens have to exceed) to be
-   * known when the claim begins, so that the claim tells the members a generation that has reached it.
+   * Whether this node knew the floor (the number that fencing tokens have to exceed) when the claim began. Only such a
+   * claim can yield a fencing token: its messages tell the members a generation at or above the floor, so that a later
+   * owner counts on from there.
    */
   readonly hasFloor: boolean;
   /**

@@ -16,8 +16,9 @@ export interface GenerationsContext {
  * each handed-over state. The generation of an owner is its fence if it exceeds a *floor*: a number that covers the
  * fences of earlier owners, which this node may never have heard of.
  *
- * The registry gives a floor. A floor stays valid until a member goes down without leaving, because the hosts tell each
- * other all later generations. So a new node can take the floor from another host while the registry is unavailable.
+ * A node derives its floor from a lease token of the registry (`Fences` in the cluster package). A floor stays valid
+ * until a member goes down without leaving, because the hosts tell each other all later generations. So a new node can
+ * take the floor from another host while the registry is unavailable.
  */
 export class Generations {
   /** The highest generation of the shard that this node has seen. The next fencing token is counted on from it. */

@@ -15,8 +15,8 @@ export type OwnershipPhase = "idle" | "claiming" | "starting" | "active" | "stop
 export interface OwnershipMachineContext {
   readonly selfId: string;
   /**
-   * @internal Whether the claim is not urgent: no call waits for it, and it does not make the owner stop actors at
-   * once. The machine then skips its first repetitions.
+   * @internal Whether this node's claim is not urgent: no call waits for the shard, and the claim does not make the
+   * owner stop its actors at once. The machine then waits longer before it repeats an unanswered claim.
    */
   readonly isBulk?: boolean;
   readonly name: string;
@@ -27,9 +27,12 @@ export interface OwnershipMachineContext {
   /** Breaks ties: whether the other node has priority over this node if both run the shard, or both claim it. */
   readonly precedes: (nodeId: string) => boolean;
   readonly send: (to: string, message: OwnershipMessage) => void;
-  /** Starts an instance with the state on this node, then calls `started` or `stopped` of the machine. */
+  /**
+   * Starts the instance, with the handed-over state if this node holds one. Then calls `started` of the machine, or
+   * `stopped` if the start has failed.
+   */
   readonly start: () => void;
-  /** Stops the instance, then calls `stopped`. */
+  /** Stops the instance. Then calls `stopped` of the machine, also if the instance has to stay on this node. */
   readonly stop: () => void;
   /** Time after which an unanswered claim is repeated, in milliseconds. */
   readonly retryMs: number;
@@ -41,10 +44,11 @@ export interface OwnershipMachineContext {
   /** Delay before a new instance replaces one that stopped by itself, in milliseconds. */
   readonly restartMs: number;
   /**
-   * Whether this node may now ask the present owner to stop. If it returns false, call `proceed` of the machine later.
+   * Whether this node may now send its claim to the present owner, which makes that owner stop the shard. It limits how
+   * many shards move at once. If it returns false, call `proceed` of the machine later.
    *
-   * Set it if many instances move at once, so that each pauses only for a short time. The owner then runs the instance
-   * until the next owner claims it, and the next owner asks the present owner last.
+   * It is set for types with many shards, and that also changes how they move, to keep each pause short: the owner runs
+   * a shard until the next owner claims it, and the next owner asks all other members before the owner.
    */
   readonly mayTakeOver?: (owner?: string) => boolean;
   /**
@@ -80,9 +84,10 @@ export interface OwnershipMachineContext {
    */
   readonly floor?: (() => FenceFloor) | undefined;
   /**
-   * Returns the number of members that went down without leaving (`FenceSource.downs`). They may go on with higher
-   * fencing tokens, so an earlier result of `floor`, or one from another member, is valid only while this number stays
-   * the same. Default: only `floor` gives fences.
+   * Returns the number of members that went down without leaving (`FenceSource.downs`), to tell whether a floor is
+   * still valid. Such a member may still be running behind a partition, with higher fencing tokens. So an earlier
+   * result of `floor`, or one from another member, is used only while this number stays the same. Default: neither is
+   * used.
    */
   readonly downs?: (() => number) | undefined;
 }

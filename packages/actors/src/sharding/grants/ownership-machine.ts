@@ -151,11 +151,12 @@ export class OwnershipMachine {
   }
 
   /**
-   * Takes the present members and the chosen owner, and claims or gives up the shard accordingly.
+   * Tells the machine who the members are and which node should own the shard. The machine then claims or gives up the
+   * shard accordingly.
    *
    * @param chosen id of the node that should run the instance
-   * @param others all other members that are not down; another set whenever they have changed
-   * @param view see {@link viewOf}, which many machines can share
+   * @param others the members that have to grant a claim. Pass a new set whenever they have changed
+   * @param view the digest of the members ({@link viewOf}). Pass it to save computing it for each machine
    */
   review(
     chosen: string | undefined,
@@ -392,8 +393,8 @@ export class OwnershipMachine {
     if (newest === 0 && !this.#hasAskedAgain && this.#context.mayHideState?.()) {
       this.#hasAskedAgain = true;
       this.#claimAnew();
-      // Send the new claim only at the next retry, so that an older node that holds the state has time to choose this
-      // node as the owner.
+      // No grant names a state, but a node of an older release adds its state to a grant only once it has chosen this
+      // node as the owner. Give it time for that: mark all members as asked, so that the new claim waits for the retry.
       for (const nodeId of this.#others) this.#claim.asked.add(nodeId);
       this.nextAt = now + retryMs;
       return;
@@ -418,9 +419,9 @@ export class OwnershipMachine {
   }
 
   /**
-   * Returns the fencing token for a new instance, or undefined if the claim began before this node knew the number that
-   * tokens have to exceed. The other members know the generation of the claim, so their next token is higher, even if
-   * this node crashes before it sends anything else.
+   * Returns the fencing token for a new instance. Undefined if this node did not know the floor (the number that tokens
+   * have to exceed) when the claim began. The members then have not heard of a generation near the token, so after a
+   * crash of this node, the next owner's token might not be higher.
    */
   #nextFence(): number | undefined {
     const generation = this.#generations.forOwner();
@@ -481,9 +482,10 @@ export class OwnershipMachine {
   }
 
   /**
-   * The time at which an unanswered claim is repeated. The pause grows while a running shard asks a new member: all
-   * running shards ask that member at once, and thousands of repetitions would make a busy member busier. The time is
-   * then rounded, so that all types share one message.
+   * The time at which an unanswered claim is repeated, normally after `retryMs`. A running shard of entities that waits
+   * for the grant of a new member backs off instead: all running shards ask that member at once, and thousands of
+   * repetitions would make a busy member busier. That time is rounded to a multiple of `retryMs`, so that the
+   * repetitions of all types fall together and can share one message.
    */
   #retryAt(now: number): number {
     const { mayTakeOver, retryMs } = this.#context;

@@ -24,7 +24,10 @@ import { fromWire, type HandoverMessage, toWire } from "./handover-message.js";
  */
 const TIMEOUT_FACTOR = 2;
 
-/** The state that an instance left for its successor. */
+/**
+ * What the actors of one shard have left for their next instances: their results of `onPassivate` and their alarms,
+ * packed by `ShardStates`.
+ */
 export interface HandoverState {
   /** The state with the higher generation is the newer one. */
   readonly generation: number;
@@ -65,7 +68,10 @@ interface Pull {
 export interface Recipients {
   /** Ids of the nodes to which the state is offered, in the order in which to ask them. */
   readonly nodes: readonly string[];
-  /** Whether another node will fetch the state without an offer. */
+  /**
+   * Whether the next owner will get the state without an offer, because it is of an older release that receives states
+   * with a grant. The leaving node then keeps waiting although `nodes` is empty.
+   */
   readonly isExpected: boolean;
   /** Whether nodes that have not responded are asked again when no other one is left. They may only be busy. */
   readonly isPatient?: boolean;
@@ -83,13 +89,14 @@ interface Offer {
 }
 
 /**
- * The states on this node that passivated instances left for their successors.
+ * Holds the packed states of shards on this node until their next owners have them, and transfers them between nodes.
  *
  * Only one node holds a state at any time. The state moves when the receiver has all parts and the holder agrees to
  * give it up. Until then the holder keeps it, even if the receiver fails. A leaving node offers its states to others.
+ * If the type has no other host, any other member takes them, and keeps them until a node hosts the type.
  *
- * Without a next owner, any other member keeps the states until a node hosts the type. A scheduled job counts as a
- * singleton, also in `lostStates`. Its state is the time of its last run.
+ * A scheduled job is handed over like a singleton. Its state is the time of its last run, and losing it counts in
+ * `lostStates` of the shutdown, too.
  */
 export class HandoverStates {
   readonly #context: HandoverStatesContext;
@@ -171,7 +178,11 @@ export class HandoverStates {
     return state;
   }
 
-  /** Removes and returns a state that goes to another node, and records that handover. */
+  /**
+   * Gives up this node's copy of a shard's packed state, because the node `to` holds it from now on, and records that
+   * handover. Normally `to` has fetched the whole state before. Only a node of an older release gets it afterwards: the
+   * caller sends it the returned state with a grant.
+   */
   release(name: string, to: string): HandoverState | undefined {
     const state = this.consume(name);
     if (state !== undefined) this.#given.set(name, { moves: this.moves(name) + 1, to, generation: state.generation });
@@ -306,7 +317,8 @@ export class HandoverStates {
     onProgress();
     const offer = this.#offers.get(name);
     if (offer === undefined) return;
-    // Wait for the node that fetches. It may have begun after its timeout, when another node had already been asked.
+    // Give the node that is fetching more time, before the state is offered to another node. This may be a node that
+    // has responded late, after the offer had already gone to the next node.
     offer.to = from;
     this.#waitForAnswer(name, offer);
   }

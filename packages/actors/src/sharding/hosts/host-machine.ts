@@ -54,8 +54,11 @@ const RELAPSE_MS = 600_000;
 const FOLLOWS_MS = 20_000;
 
 /**
- * A failure of the program for which a host rests: it leaves the type to other hosts for a while. `start`: a singleton
- * could not start on this host. `version`: a job has failed on a host that runs the same version of the program.
+ * A failure of the program for which a host rests: it leaves the type to other hosts for a while.
+ *
+ * - `start`: a singleton could not start on this host.
+ * - `version`: a job has failed on this host, or on another host with the same version of the program. The release may
+ *   have a bug, so a host of another version gets the job.
  */
 export type ProgramFault = "start" | "version";
 export type RestReason = Illness | ProgramFault;
@@ -122,9 +125,9 @@ export class HostMachine {
   }
 
   /**
-   * Stops offering to own shards on a node that will leave soon, for as long as another host stays. A node whose
-   * readiness checks have never passed keeps its state: other nodes cannot see that it will leave, so two such nodes
-   * would pass the shards back and forth.
+   * Stops offering to own shards on a node that will leave soon, for as long as another host stays. It has no effect on
+   * a node whose readiness checks have never passed: other nodes cannot see that such a node will leave (`willLeave`),
+   * so two of them would pass the shards back and forth.
    */
   drain(hasSuccessor: boolean): void {
     this.#isDraining = hasSuccessor && this.checks === "passed";
@@ -154,13 +157,13 @@ export class HostMachine {
    * Returns the time from which this node offers to own shards, if nothing changes. Infinite if it makes no offer.
    *
    * @param hasProvenHost whether a ready or resting host could run the type. Undefined while the hosts are unknown
-   * @param mayOwn whether this node may own shards already
+   * @param mayOwn whether this node is up and already makes an offer, so that it might have shards now
    */
   offersFrom(hasProvenHost: boolean | undefined, mayOwn: boolean, now: number): number {
     const { kind } = this.state;
     if (kind !== "unproven") return kind === "ready" ? now : Infinity;
-    // Keep the offer while the outcome is open. A program can add its readiness checks after the node has got shards,
-    // and those shards should move only once it is clear that they have to.
+    // Keep an existing offer until the readiness checks have a result and the other hosts are known. A program can add
+    // its checks after the node has got shards, and those shards should move only once it is clear that they have to.
     if (mayOwn && (hasProvenHost === undefined || this.checks === "pending")) return now;
     if (hasProvenHost === undefined) return Infinity;
     // If no host has passed its readiness checks, this node runs the type anyway: a check may call an entity, and the

@@ -12,7 +12,8 @@ import type { ActorServices } from "../../kernel/index.js";
 export const UNPROVEN_KEY = "$probation";
 /**
  * The key of the tag with which a node announces its shutdown, so that pools and moves prefer other nodes. A node whose
- * readiness checks have never passed sets it too, for the pools of older releases.
+ * readiness checks have never passed sets it too, although it stays: pools on nodes of older releases do not know
+ * `UNPROVEN_KEY`, and this tag makes them avoid the node.
  */
 export const DRAINING_KEY = "$draining";
 

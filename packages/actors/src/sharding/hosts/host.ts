@@ -8,14 +8,17 @@ import { provenHosts, restingKey, UNPROVEN_KEY } from "./host-tags.js";
 const POLL_MS = 500;
 
 export interface HostOptions {
-  /** The key under which the hosts of the type are advertised. */
+  /** The key of the gossiped tag with which the hosts of the type offer to own shards. */
   readonly hostsKey: string;
   /**
    * Tells the members that this node offers to own shards of the type, and then calls `onOffered`. Returns a function
    * that withdraws the offer.
    */
   readonly offer: (onOffered: () => void) => () => void;
-  /** Whether the type could run on one of these hosts. Default: on any host. */
+  /**
+   * Whether one of these hosts could run the type in place of this node. A singleton's allocation may choose none of
+   * them. Default: any host could.
+   */
   readonly accepts?: (nodeIds: readonly string[]) => boolean;
   /**
    * Whether this node may take the type back after it could not use its store or its event loop was blocked. False

@@ -107,7 +107,8 @@ export class ReadinessGate {
     const services = this.#services;
     this.#endings = [
       services.advertise(UNPROVEN_KEY, "yes"),
-      // Also announce a shutdown. The pools of older releases know only that tag, and then avoid this node too.
+      // Also set the shutdown tag, although this node stays. Pools on nodes of older releases do not know
+      // `UNPROVEN_KEY`, and this tag makes them avoid the node.
       services.advertise(DRAINING_KEY, "yes"),
       services.onChange(this.#reviewSoon),
     ];

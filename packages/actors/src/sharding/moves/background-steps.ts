@@ -3,8 +3,9 @@ import { Queue } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
 
 /**
- * Limits how long background steps pause while the renewal of the node's tenure (its lease with the store) is late: at
- * most `mostMs`, and at most `share` of the time until the deadline of the handover. They check every `checkMs`.
+ * Limits the pause that background steps make while the node is late in renewing its lease with the store (its tenure).
+ * The pause lasts at most `mostMs`, and at most `share` of the time that is left for the handover of a shutdown. Every
+ * `checkMs`, the node checks whether the lease has been renewed.
  */
 const LATE = { mostMs: 2_000, share: 0.1, checkMs: 20 };
 

@@ -14,9 +14,10 @@ interface LeavingGroup {
 }
 
 /**
- * Lets a node that shuts down accept one claim for many shards of a stored type, and give the shards up at its own
- * pace. The next owner has nothing to fetch or start for these shards, so a claim for each one would only add messages.
- * The next owner still claims a single shard when a call waits for that shard.
+ * Lets a node that shuts down accept one claim for many shards of a stored type, and stop those shards one at a time in
+ * the background. Normally an owner asks for a separate claim for each shard with actors, so that the next owner can
+ * pace the moves. But if the store has the whole state, the next owner has nothing to fetch or start, and separate
+ * claims would only add messages. The next owner still claims a single shard when a call waits for that shard.
  */
 export class DeferredClaims {
   readonly #group: LeavingGroup;
@@ -27,7 +28,8 @@ export class DeferredClaims {
   }
 
   /**
-   * Receives a claim, and queues a background step for each of its shards that can be given up later.
+   * Receives another node's claim. If this node is shutting down and the claim is a bulk claim (no call waits for it),
+   * queues a background step to give up each shard whose actors have their whole state in the store.
    *
    * @returns the other shards, for which the group has to handle the claim now
    */

@@ -28,11 +28,13 @@ interface MovingGroup<Shard> {
 }
 
 /**
- * Lets the shards of a type run on this node for as long as their next owners could not start them.
+ * Keeps shards that should move running on this node, for as long as their next owners could not start them. A next
+ * owner needs the grants of all members, so while one member is silent, a shard that stopped here would run nowhere.
  *
- * This applies with a backend, the default downing strategy, or a strategy that keeps one side. A call that has gone to
- * a new host meanwhile waits for about a second, and returns to the owner. An instance that was already stopping when a
- * member fell silent starts only when that member responds or is down.
+ * This applies if the downing strategy can wait for a silent member for longer than a call waits
+ * (`OwnerGuard.isPatient`), as with a backend or the default strategy. A call that has gone to the next owner meanwhile
+ * waits there for about a second, and is then sent to this node. A shard that was already stopping when a member fell
+ * silent is not helped: it starts only when that member responds or is down.
  */
 export class DelayedMoves<Shard extends DelayedShard> {
   readonly #group: MovingGroup<Shard>;
@@ -72,7 +74,12 @@ export class DelayedMoves<Shard extends DelayedShard> {
     return this.mayDelay ? this.#preVote.state : undefined;
   }
 
-  /** Delays the move of a shard, or ends the delay. @param chosen the node that should run the shard */
+  /**
+   * Delays the move of a shard while its next owner may be unable to start it, and ends the delay otherwise.
+   *
+   * @param chosen the node that should run the shard
+   * @param state the present value of {@link state}
+   */
   decide(shard: Shard, chosen: string | undefined, state: PreVoteState | undefined): void {
     const { services, type } = this.#group;
     const { self } = services.node;
@@ -84,8 +91,9 @@ export class DelayedMoves<Shard extends DelayedShard> {
     }
     this.#outgoing.add(shard);
     this.#checkLater();
-    // Wait for the result of a trial claim (pre-vote) only if the shard would stop before a next owner asks for it. A
-    // shard of entities runs until its next owner claims it, so the timer starts a trial only if that takes long.
+    // A singleton, or a shard without a next owner, stops without being claimed, so it waits until a trial claim shows
+    // that it could start elsewhere. Any other shard runs until its next owner claims it, and is delayed only if the
+    // state is `blocked`. The timer begins a trial if the claim takes long.
     const stopsUnclaimed = type.single !== undefined || chosen === undefined;
     const isDelayed = !move.isPending && (state === "blocked" || (state === "unknown" && stopsUnclaimed));
     if (isDelayed) this.#preVote.ask();

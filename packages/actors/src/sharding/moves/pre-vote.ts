@@ -12,9 +12,9 @@ import { guardOf } from "../grants/guard.js";
 export const TRIAL_TYPE = "(trial)";
 
 /**
- * How long a successful trial claim counts as recent, so that `DelayedMoves` skips its periodic trial: `factor` times
- * as long as it took, and at most `mostMs` milliseconds. The time grows with the duration, so that shards also move
- * beside a slow member.
+ * For how long after a successful trial claim `DelayedMoves` begins no periodic trial: `factor` times as long as the
+ * trial took, and at most `mostMs` milliseconds. A slow member makes each trial overdue, which blocks moves, so shards
+ * need a longer gap between the trials to move in.
  */
 const RECENT = { factor: 4, mostMs: 10_000 };
 
@@ -22,7 +22,8 @@ const RECENT = { factor: 4, mostMs: 10_000 };
  * Whether a shard that stopped now could start on its next owner.
  *
  * - `clear`: yes, all members have just granted the trial claim. This holds only during `onChange`.
- * - `blocked`: no, the shard would start nowhere.
+ * - `blocked`: probably not, because a member has not granted the trial claim in time, or a member that is down may
+ *   still run actors.
  * - `unknown`: there is no current result.
  */
 export type PreVoteState = "clear" | "unknown" | "blocked";
@@ -31,7 +32,11 @@ export interface PreVoteContext {
   readonly node: ActorRuntimeContext;
   readonly grantors: () => Grantors;
   readonly send: (to: string, message: ClaimMessage) => void;
-  /** Called when the state has become `clear` or `blocked`. */
+  /**
+   * Called when a trial claim has shown whether the next owners would get their grants: `state` is `clear` if all
+   * members have granted it, or `blocked` if it has become overdue. It is not called when `state` becomes `blocked`
+   * because a member that is down may still run actors (`OwnerGuard.mayTakeOver`).
+   */
   readonly onChange: () => void;
 }
 
@@ -92,8 +97,8 @@ export class PreVote {
     if (this.#isAsking || this.state === "clear") return;
     this.#isAsking = true;
     this.#begin();
-    // Review in a microtask. With no member to ask, no grant would trigger a review, and at present the caller is in
-    // the middle of a decision.
+    // Check for a result without waiting for a grant, because there may be no member to ask. Do that in a microtask, so
+    // that `onChange` does not run in the middle of the caller's own decision.
     queueMicrotask(() => this.review());
   }
 

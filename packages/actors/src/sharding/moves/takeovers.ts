@@ -1,17 +1,19 @@
 /**
  * How many shards of one type a node takes from their owners at once, unless calls wait for them. With more, each shard
- * would pause for longer.
+ * would pause for longer. The limit is lower if many types move at the same time: see `OF_ALL_TYPES`.
  */
 const AT_ONCE = 6;
 /**
- * How many shards of all types together a node takes from their owners at once. Each type may still take at least one.
- * The limit keeps the wait short for a shard that a call needs, which stops after the shards that are already being
- * taken.
+ * Roughly how many shards of all types together a node takes from their owners at once. It is no strict cap: it is
+ * divided among the types that are taking shards over, and each share is rounded up. A shard that a call waits for is
+ * claimed regardless. The limit keeps that call's wait short, because the owner first stops the shards that were
+ * claimed earlier.
  */
 const OF_ALL_TYPES = 24;
 /**
- * How long the takeover of a shard counts against the limit of concurrent takeovers, in milliseconds. A longer takeover
- * is waiting for the program, and must not hold up other takeovers.
+ * How long the takeover of a shard counts against the limit of concurrent takeovers, in milliseconds. A takeover that
+ * lasts longer is probably waiting for a slow call or hook, and must not hold up the others. The time is multiplied if
+ * several types are taking shards over: see `#busy`.
  */
 const COUNTS_FOR_MS = 100;
 
@@ -66,7 +68,12 @@ export class Takeovers<Shard extends { readonly machine: { readonly phase: strin
     return true;
   }
 
-  /** Continues as many waiting takeovers as there is room for. @returns when there is room again at the latest */
+  /**
+   * Frees the places of the takeovers that have ended or have counted for long enough, and calls `proceed` for as many
+   * queued shards as the limit allows.
+   *
+   * @returns the time at which to call this method again at the latest. Infinite if no shard is left in the queue
+   */
   admit(now: number, proceed: (shard: Shard) => void): number {
     for (const [shard, until] of this.#counted) {
       if (shard.machine.phase !== "claiming" || until <= now) this.#counted.delete(shard);

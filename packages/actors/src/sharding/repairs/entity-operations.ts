@@ -21,7 +21,11 @@ export interface EntityOperations {
   inspect(key: string, options?: { readonly values?: boolean | undefined }): Promise<EntityInspection>;
   /** Stops the entity, so that its next call or alarm loads it again. @returns whether it ran */
   restart(key: string, options?: RepairOptions): Promise<boolean>;
-  /** Stops the entity, and sets an alarm to now, with no attempts. @returns false if there is no such alarm */
+  /**
+   * Makes an alarm fire now: stops the entity, sets the alarm's time to now, and resets its count of attempts.
+   *
+   * @returns false if there is no such alarm
+   */
   fireAlarm(key: string, name: string, options?: RepairOptions): Promise<boolean>;
   /** Stops the entity, and deletes an alarm. @returns false if there is no such alarm */
   deleteAlarm(key: string, name: string, options?: RepairOptions): Promise<boolean>;
@@ -45,10 +49,11 @@ export interface SendOperations {
    */
   dropSend(key: string, id: string, options?: RepairOptions): Promise<boolean>;
   /**
-   * Ends the backoff of a pending send, or queues a rejected send again under a new id. Does not wait for the receiver.
+   * Makes a send due now: ends the backoff of a pending send, or queues a send that its receiver has rejected again,
+   * under a new id. Does not wait for the receiver.
    *
-   * @throws ActorError `INVALID_OPTION` if the method that has rejected the send, or `onSendFailed`, has committed
-   * early
+   * @throws ActorError `INVALID_OPTION` if a rejected send could count twice, because the receiver's method or the
+   * sender's `onSendFailed` has already committed a part of its work
    */
   deliverSend(key: string, id: string, options?: RepairOptions): Promise<boolean>;
 }

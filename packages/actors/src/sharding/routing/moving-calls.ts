@@ -88,12 +88,12 @@ export interface MovingPlace {
 }
 
 /**
- * Calls to actors that move together from node to node, such as a singleton. Calls wait while there is no instance, and
- * calls that the last instance did not handle are repeated, also those that were never sent to a node that is down. A
- * call that it may have handled fails, as with any actor.
+ * Sends this node's calls to actors that move together from node to node, such as a singleton or the entities of a
+ * shard. Calls wait while there is no instance. A call is repeated if it is certain that no instance has handled it: it
+ * was refused, or was never written to the connection. A call that may have been handled fails, as with any actor.
  *
- * Instances receive the calls of a node in the order in which they were made. When an instance refuses a call, the
- * rest waits until all calls in flight have ended. Then the refused calls are sent first.
+ * Instances receive the calls of a node in the order in which they were made. When a call is refused, later calls wait
+ * until all calls in flight have ended. Then the refused calls are sent first.
  */
 export class MovingCalls {
   readonly runtime: ActorServices;
@@ -115,8 +115,9 @@ export class MovingCalls {
    */
   #hasRefused = false;
   /**
-   * Number of calls that were in flight when the first call had to wait. The limit of waiting calls is raised by this
-   * number, so that a move does not fail these calls if they are refused, or the next calls of their callers.
+   * Number of calls that were in flight when the queue of waiting calls began to fill. The queue's limit is raised by
+   * this number. In a move, each of these calls may be refused and join the queue, or end and be followed by its
+   * caller's next call, and neither should fail with `MAILBOX_FULL`.
    */
   #underWay = 0;
   #stopped = false;
@@ -279,8 +280,8 @@ export class MovingCalls {
   /**
    * Queues a call until there is an instance, or fails it if too many calls or bytes wait.
    *
-   * @param isNew false if an owner has refused the call. The call had room there, so a move must not fail it for its
-   * size
+   * @param isNew false if the call was sent before and refused. The limit of waiting bytes does not apply to it then,
+   * so that a move does not fail a call that was already under way
    */
   #wait(call: MovingCall, isNew = false): void {
     const { place } = this;
