@@ -48,12 +48,13 @@ export interface AttemptRules {
 }
 
 /**
- * Counts the attempts of the alarms of one instance, and schedules their retries. With a store, an attempt is durable
- * before its handler runs, and has already moved the alarm to the time of the next attempt. So even a handler that
- * crashes its process backs off.
+ * Counts the attempts of the alarms of one instance, and schedules their retries. With a store, a commit before the
+ * handler runs counts the attempt, and moves the alarm to the time of the next attempt. So even a handler that crashes
+ * its process backs off.
  *
- * An attempt counts against `maxBackgroundTasks` from the start of its actor until the commit of its handler. An alarm
- * that pauses because it has hung still waits if the program sets it again under the same name.
+ * An attempt counts against `maxBackgroundTasks` from the start of its actor until the commit of its handler. If a
+ * handler has blocked calls for too long, its alarm pauses (see `HungTasks`). Setting the alarm again under the same
+ * name does not end that pause.
  */
 export class AlarmAttempts {
   /** The alarm whose attempt has been counted, but whose handler has not been called yet. */
@@ -97,8 +98,9 @@ export class AlarmAttempts {
     const [name, alarm] = next;
     const { failures, interruptions = 0, nextAt } = alarm;
     const { lone, maxAttempts } = this.#rules;
-    // Give the alarm up at `maxAttempts`, except after a first interruption, because any handler of the node may have
-    // caused that crash. The attempts of `onTaskFailed` go on counting beyond the limit.
+    // An alarm has no attempt left at `maxAttempts`. But it gets one more if its last attempt was the first in a row to
+    // be interrupted, because any handler of the node may have caused that crash. A task with `onTaskFailed` is not
+    // given up yet: its count goes on beyond the limit, for the attempts of that hook.
     const hasHook = this.#hasFailureHook(name);
     const isSpent = (failures >= maxAttempts && interruptions !== 1) || (hasHook && failures > maxAttempts);
     if ((!isSpent || hasHook) && this.#postpone(next, now)) return;
@@ -129,7 +131,10 @@ export class AlarmAttempts {
     return this.#rules.hungTasks.begin(this.#gate, this.#actor, taskOf(name));
   }
 
-  /** Schedules the retry of an alarm whose handler has thrown, or gives the alarm up after its last attempt. */
+  /**
+   * Schedules the retry of an alarm whose handler has thrown. After the last attempt, it gives the alarm up, or
+   * schedules `onTaskFailed` if the alarm is a task and the class has that hook.
+   */
   fail(tried: NamedAlarm): void {
     const [name, alarm] = tried;
     if (!this.isCurrent(tried)) return;
@@ -153,8 +158,9 @@ export class AlarmAttempts {
   }
 
   /**
-   * Remembers an attempt whose commit has failed. If the store has applied the commit, the next instance takes the
-   * attempt back, and does not count it as a crash.
+   * Called when the commit that counts an attempt has failed, so that the handler is not called. The store may have
+   * applied that commit all the same. The next instance on this node then takes the attempt back, and does not count it
+   * as a crash.
    */
   unconfirmed(): void {
     if (this.begun !== undefined && this.#before !== undefined) this.excuse(this.begun, this.#before);
@@ -177,8 +183,9 @@ export class AlarmAttempts {
   }
 
   /**
-   * Postpones a due alarm that has to pause because its handler has hung before. Stores only a short step of the pause,
-   * and keeps the rest in memory, so that a deploy or a repair ends the pause.
+   * Postpones a due alarm whose handler has blocked calls for too long in an earlier attempt, so that the actor can
+   * serve calls for a while. The stored alarm moves by at most a minute at a time. Only this node's memory has the
+   * whole pause, so that a deploy or an operator's repair ends it.
    *
    * No pause exceeds 256 times `hookTimeoutMs`.
    *
@@ -203,15 +210,18 @@ export class AlarmAttempts {
     }
   }
 
-  /** @internal Whether `onTask` is called as soon as the attempt of this task is stored. */
+  /**
+   * @internal Whether an attempt of this task has been counted, and only waits for its commit before `onTask` is
+   * called.
+   */
   isAboutToRun(task: SetAlarm): boolean {
     return this.begun?.[1] === task && !this.reportsFailure;
   }
 
   /**
-   * @internal Returns the alarm to keep when a call starts a task again whose last attempt has crashed. The task keeps
-   * its pause, because it may be what crashes the process, but gets new attempts if it has none left. Undefined if the
-   * task has not crashed, and so begins afresh.
+   * @internal Keeps `startTask` from ending the backoff of a task whose last attempt has never ended, because that task
+   * may be what crashes the process. Returns the task's alarm with that backoff, and with new attempts if it has none
+   * left. Undefined if the task has not crashed, and so begins afresh.
    */
   afterCrash(task: SetAlarm): SetAlarm | undefined {
     if (!task.interruptions || this.begun?.[1] === task) return undefined;

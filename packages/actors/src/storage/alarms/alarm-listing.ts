@@ -20,7 +20,10 @@ export interface AlarmListingContext {
   readonly collection: string;
   readonly shards: Iterable<number> & { readonly size: number };
   readonly signal: AbortSignal;
-  /** Whether it is time to ask the store anyway, to find alarms that another cluster or SQL has set. */
+  /**
+   * Whether it is time for a *poll*: asking the store although this node expects no due alarm, to find alarms that
+   * another cluster or SQL has set.
+   */
   readonly isPollDue: (askedAt: number) => boolean;
   readonly isFull: () => boolean;
   /**
@@ -56,8 +59,8 @@ export class AlarmListing {
   }
 
   /**
-   * Makes each look for due alarms ask the store for a while, because a commit that is still in flight may add an
-   * alarm.
+   * For the next `LATE_COMMIT_MS`, makes `list` ask the store even if no alarm is expected, because a commit with an
+   * unknown outcome may still add an alarm.
    */
   expectLateCommit(): void {
     this.#lateCommitUntil = this.#context.clock.now() + LATE_COMMIT_MS;

@@ -9,8 +9,8 @@ const OVERDUE_MS = 5_000;
 /** The most actors of one type that alarms start at once while the node is short of memory for stored states. */
 const CROWDED_AT_ONCE = 64;
 /**
- * While due alarms wait, how often the node checks whether enough actors have finished loading to wake more. In
- * milliseconds.
+ * While due alarms wait, how often the node checks which woken actors have finished loading. Those actors no longer
+ * count against `CROWDED_AT_ONCE`, so more can be woken. In milliseconds.
  */
 const COUNT_EVERY_MS = 1_000;
 /** The first backoff after an actor could not be started for its alarm, or has not got to run it. In milliseconds. */
@@ -97,15 +97,16 @@ export class AlarmTimers {
   readonly #asking = new Set<Queue<Entry>>();
   #repeated = 0;
   /**
-   * The time of the latest failed alarm that got no timer, because there were too many. All such dropped alarms share
-   * one backoff, in which the alarms that the store lists up to this time are skipped.
+   * Tells which stored alarms may be *dropped* ones: failed alarms that got no timer because of `MAX_REPEATED`. The
+   * node does not remember them one by one, but only the latest time for which any of them was set. They share one
+   * backoff, during which listings skip all alarms up to this time.
    */
   #droppedUpTo = -Infinity;
-  /** When the shared backoff of the failed alarms that got no timer ends. Undefined if there is no such backoff. */
+  /** When the shared backoff of the dropped alarms (see `#droppedUpTo`) ends. Undefined if there is no such backoff. */
   #droppedUntil: number | undefined;
   /**
-   * The stored alarms up to this time get no timer when the store lists them now, because failed alarms without a timer
-   * are backing off.
+   * The present listing sets no timer for alarms up to this time. It is `#droppedUpTo` if the listing skips the dropped
+   * alarms because they still back off, and otherwise -Infinity.
    */
   #skipsUpTo = -Infinity;
   #pause: Timer | undefined;
@@ -118,17 +119,19 @@ export class AlarmTimers {
   /** Replaces the timer of an actor with one for the next alarm that the actor has reported. */
   set(name: string, next: Waking | undefined): void {
     const entry = this.#entries.get(name);
-    // Keep the entry of an actor that is due. The actor reports its next alarm when it has been woken.
+    // Change nothing if the actor waits to be woken, or is being woken. Its next alarm gets a timer when that has
+    // ended.
     if (entry !== undefined && entry.timer === undefined) return;
     if (entry !== undefined) this.#remove(entry);
     if (next !== undefined && next.at <= wallTime(this.#context.clock) + HORIZON_MS) this.#add(name, next, 0, false);
   }
 
   /**
-   * Called before the store is asked for due alarms (a listing). Decides whether that listing skips the failed alarms
-   * that have no timer, and still back off.
+   * Called before the store is asked for due alarms (a listing). Failed alarms that got no timer stay due in the store,
+   * so each listing would retry them. This makes the listing skip them until their shared backoff has ended.
    *
-   * @param mayFindOld whether the listing may find overdue alarms that this node has never tried. It then skips nothing
+   * @param mayFindOld whether the listing may find overdue alarms that this node has never tried, as in a shard that it
+   *   has just got. It then skips nothing
    */
   beginListing(mayFindOld: boolean): void {
     const isPaused = !mayFindOld && this.#context.clock.now() < (this.#droppedUntil ?? -Infinity);

@@ -18,8 +18,8 @@ export interface ShardStorage extends StorageOptions {
   /** @internal Returns this node's state as a host of the type, to which the storage reports its health. */
   readonly host?: () => StorageHost;
   /**
-   * Called with true when this node cannot use its store (it is cordoned): it has dropped its instances, and leaves the
-   * keys to other hosts. Called with false when the node takes a share of the keys again.
+   * Tells the host of the type whether this node is cordoned, which means that it cannot use its store. With true, the
+   * node has dropped its instances, and leaves the keys to other hosts. With false, it can take keys again.
    */
   readonly standAside?: (isAside: boolean) => void;
 }

@@ -35,17 +35,18 @@ interface Firing {
   readonly name: string;
   readonly scope: OutputScope | undefined;
   /**
-   * What takes the place of the alarm when its handler returns: the alarm that the handler has set, or undefined if it
-   * has deleted the alarm. Applies only if the actor's alarm is still `over`, and no other call has replaced it.
+   * What takes the place of the alarm when its handler returns: the alarm that the handler has set, undefined if it has
+   * deleted the alarm, or the firing alarm itself if it has done neither. `over` is the alarm that `next` is meant to
+   * replace. If another call has set or deleted the alarm since, that change stands, and `next` is ignored.
    */
   next: SetAlarm | undefined;
   over: SetAlarm | undefined;
 }
 
 /**
- * Sets, reads and fires the alarms of one instance. What a handler does to its own alarm is written only when the
- * handler returns. An earlier commit, for a call that the handler awaits, would otherwise end the retries of a handler
- * that then fails or crashes.
+ * Sets, reads and fires the alarms of one instance. If a handler sets or deletes its own alarm, that change is written
+ * only when the handler returns. Otherwise an early commit, such as for a call that the handler awaits, would store the
+ * change, and the alarm would not be retried if the handler then failed or crashed.
  */
 export class InstanceAlarms {
   /** Whether the actor's start hooks are still to finish: true until `onActivate` has returned. */
@@ -78,8 +79,9 @@ export class InstanceAlarms {
   put(name: string, next: SetAlarm | undefined): void {
     const { contents } = this.#gate;
     const own = this.#own(name);
-    // During the start, keep a due alarm, and make the new time its successor. The start hooks run before the handler
-    // of the alarm that has caused the start, and would otherwise replace that alarm each time.
+    // If a start hook sets a due alarm to a later time, let the due alarm fire first, and keep the new one as its
+    // successor. The start hooks run before the handler of the alarm that has caused the start, so that alarm would
+    // otherwise be postponed each time, and never fire.
     const due = this.isStarting && next !== undefined && !this.#isDue(next) ? contents.alarms.get(name) : undefined;
     this.#gate.draft?.touch(["alarm", name]);
     this.#gate.write(() => {
@@ -184,7 +186,10 @@ export class InstanceAlarms {
     return at <= wallTime(this.#clock);
   }
 
-  /** Returns the firing of the named alarm if the running code is that alarm's own handler. Otherwise undefined. */
+  /**
+   * If the running code is the handler of the named alarm, returns what that handler has done to its own alarm so far.
+   * Otherwise undefined.
+   */
   #own(name: string): Firing | undefined {
     return this.#firing?.name === name && this.#firing.scope === outputScope() ? this.#firing : undefined;
   }

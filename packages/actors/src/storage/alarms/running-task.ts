@@ -7,8 +7,8 @@ import type { NamedAlarm } from "./alarm-attempts.js";
 import type { AlarmedInstance } from "./alarmed-type.js";
 
 /**
- * If the instance has to restart this soon after a task began, the run counts as a failed attempt, because the task may
- * cause the restart each time. In milliseconds.
+ * If the instance has to restart this soon after a task began (see `Taint`), the run counts as a failed attempt, so
+ * that a task that causes the restart each time backs off. A longer run is repeated without counting. In milliseconds.
  */
 const YOUNG_MS = 10_000;
 
@@ -120,7 +120,8 @@ export class RunningTask implements TaskInProgress {
     if (instance.failure !== undefined || (wasAborted && instance.cell.isStopping))
       instance.attempts.excuse(this.#begun, takenBack);
     if (instance.failure !== undefined) return "aborted";
-    // Count an early restart of the instance as a failure, and back off, because the task may cause it each time.
+    // If the instance has to restart soon after the run began, count a failure and back off, because the task may cause
+    // that restart each time.
     if (instance.draft.taint !== undefined && this.hasBegun && this.runningMs < YOUNG_MS)
       instance.attempts.fail(this.#begun);
     else if (wasAborted) this.#store(Object.assign(alarm, takenBack));

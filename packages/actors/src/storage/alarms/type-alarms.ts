@@ -34,15 +34,16 @@ const LIST_SOON_MS = 100;
 /** The pause before the store is asked for due alarms again after that request has failed, in milliseconds. */
 const LIST_AGAIN_MS = 1_000;
 /**
- * The most alarms that were read from the store and may wait in memory to fire. At this limit, the reading pauses
- * before its next page.
+ * Bounds the memory for alarms that were read from the store and still wait to fire. Once this many wait, the reading
+ * pauses before its next page.
  */
 const MAX_LISTED = 20_000;
 /** The codes of errors that usually pass soon. An alarm that fails with one of them gets only a short backoff. */
 const TRANSIENT_CODES = new Set(["STORE_UNAVAILABLE", "NOT_CONFIRMED", "ACTOR_STOPPED", "MAILBOX_FULL", "SHUT_DOWN"]);
 /**
- * The stand-in node from which alarms are delivered. A shard that has refused a call also refuses the later calls of
- * the same node for a while. With an id of its own, a refused alarm does not hold back this node's calls.
+ * The made-up node that counts as the caller of `onAlarm`. A shard that has refused a call also refuses the later calls
+ * of the same node for a while. Because alarms have a caller of their own, a refused alarm does not hold back this
+ * node's real calls.
  */
 const SENDER = { id: "alarms" } as UniqueNode;
 
@@ -199,7 +200,10 @@ export class TypeAlarms {
     }
   }
 
-  /** Schedules the alarms that an instance has loaded. Alarms that keep failing continue their backoff. */
+  /**
+   * Sets the timer for the alarms that an instance has loaded. In a type without a store, failing alarms first get
+   * their count of failures and their backoff back from `#failing`.
+   */
   loaded(instance: AlarmedInstance): void {
     for (const [name, { at, failures, nextAt }] of this.#failing.get(instance.name) ?? []) {
       const alarm = instance.contents.alarms.get(name);
@@ -216,8 +220,9 @@ export class TypeAlarms {
    */
   changed(instance: AlarmedInstance): void {
     if (this.#failing.has(instance.name)) this.#noteFailing(instance);
-    // Keep the timer if the actor is starting during a backoff. An instance whose start fails has loaded its alarms,
-    // and takes its attempt back. Both lead here, and neither may end the backoff.
+    // Keep the timer if an earlier attempt to wake the actor has failed, and the actor is starting again. Even a start
+    // that fails calls this method: when it loads the alarms, and when it takes a counted attempt back. A new timer
+    // would end the backoff, so the failing start would be repeated at once.
     const isBackingOff = instance.alarms.isStarting && this.#timers.hasFailed(instance.name);
     if (!isBackingOff) this.#timers.set(instance.name, instance.nextAlarm);
     for (const { at } of instance.contents.sealedAlarms) this.#stored?.expect(at);
@@ -247,8 +252,8 @@ export class TypeAlarms {
   }
 
   /**
-   * Makes the node ask the store for due alarms for a while even if it expects none, because a commit that is still in
-   * flight may store an alarm.
+   * Makes the node ask the store for due alarms for a while even if it expects none. Called when an instance has
+   * failed, or a member was downed, because its last commit may still arrive and store an alarm.
    */
   doubt(): void {
     this.#stored?.expectLateCommit();
@@ -394,7 +399,8 @@ export class TypeAlarms {
 
   #holdTasksForMove(instance: AlarmedInstance): void {
     this.#context.tasks.holdForMove(instance, () => {
-      // If the move has failed after the instance had stopped, the next instance runs the task.
+      // The wait for the move is over, so schedule the tasks again. If the instance has stopped meanwhile, wake the
+      // actor now: should the move have failed, the next instance on this node has to run them.
       if (instance.failure === undefined) this.changed(instance);
       else this.#timers.list(instance.name, wallTime(this.#context.services.node.clock));
     });

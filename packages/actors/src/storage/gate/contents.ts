@@ -82,9 +82,9 @@ export class Contents {
   #areValuesChanged = false;
   #changedAlarms: Set<string> | undefined;
   /**
-   * The JSON of the retry counts of alarms and of the worker, as the last write has stored it, to tell whether the next
-   * write has to replace the state. Undefined while the record has no state, and "unknown" after loading a state with
-   * attempts or tasks.
+   * Tells whether the next write has to replace the state although no value has changed. The state also holds the retry
+   * counts of the alarms and of the worker, and this is their JSON as last written (see `#attempts`). Undefined while
+   * the record has no state. "unknown", which equals no such JSON, after loading a state with attempts or tasks.
    */
   #storedAttempts: string | undefined;
 
@@ -210,8 +210,8 @@ export class Contents {
   }
 
   /**
-   * Marks the contents as changed without changing anything, to force a commit. If nothing else changes, that commit
-   * only checks the version of the record.
+   * Makes the contents count as written, to force a commit. If nothing else changes, that commit only checks the
+   * version of the record. A write to lists or sends has to call this too, because `hasDraft` does not look at them.
    */
   touch(): void {
     this.#alarms.touch();

@@ -30,7 +30,10 @@ export class DraftMap<Value> {
     this.load(name, value);
   }
 
-  /** Marks the map as changed without changing an entry, so that it counts as written all the same. */
+  /**
+   * Makes the map count as written although no entry has changed, so that a commit follows. That commit checks the
+   * version of the record, or stores what is in no map, such as the number of migrations.
+   */
   touch(): void {
     this.before ??= new Map();
   }

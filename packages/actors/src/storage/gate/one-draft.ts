@@ -1,16 +1,19 @@
 /**
  * The three rules by which methods, tasks, timers, streams and queries share the storage of one instance. The *draft*
- * holds the writes of the running method, which are undone if the method throws. *Sealing* makes them final. Other work
- * *touches* the draft if it reads or writes one of the draft's values, lists or alarms, sends to one of its receivers,
- * or calls `clear()`.
+ * holds the writes of the running method, which are undone if the method throws. *Sealing* makes them final. If that
+ * happens while the method still runs, it *commits early*. Other work *touches* the draft if it reads or writes one of
+ * the draft's values, lists or alarms, sends to one of its receivers, or calls `clear()`.
  *
- * 1. A draft belongs to its method. While the draft is untouched, other writes, a task's `flush()` and the end of a
- *    task commit beside it. Any other `flush()`, a call and a publish commit the draft early. Once the draft is
- *    touched, each write of other work commits it early, too.
- * 2. A touched draft is undone only with its instance, because its values may be in any field or closure by then. The
- *    instance is *tainted*: it commits what was sealed before, takes nothing new from the program, and stops.
- * 3. A read is final. A query sees what all finished methods have written, and its response waits for their commit
- *    (`QueryRun`). A write that has failed is dropped with its instance (`StoredInstance`).
+ * 1. A draft belongs to its method. While the draft is untouched, the writes of tasks and timers, a task's `flush()`
+ *    and the end of a task commit *beside* it: without the draft, which can still be undone. Any other `flush()`, an
+ *    outgoing call, a publish and a write of a second running method commit the draft early. Once the draft is touched,
+ *    each write of other work commits it early, too.
+ * 2. If a touched draft is undone, an instance with a store restarts, because the undone values may be in any field or
+ *    closure by then. The instance is *tainted*: it commits what was sealed before, takes nothing new from the program,
+ *    and stops.
+ * 3. What a query has returned is never taken back. A query sees what all finished methods have written, and its
+ *    response waits for their commit (`QueryRun`). A write that has failed is dropped with its instance
+ *    (`StoredInstance`).
  */
 import { outputScope, Refusal, titleOf } from "../../kernel/index.js";
 import type { Contents } from "./contents.js";
@@ -108,9 +111,10 @@ export class OneDraft {
   }
 
   /**
-   * Detects conflicts with the uncommitted writes (the draft) of another running call. Called when the running code
-   * reads an item, or is about to write it. If that call has changed the item, a second call commits the draft early.
-   * Other work sets `touched` instead, so that the instance restarts if the draft is undone.
+   * Handles the case that the running code uses an item that another running call has changed, and could still undo.
+   * Called when that code reads an item, or is about to write it. If the code is a call too, the other call's writes
+   * (the draft) become final at once. A task or a timer sets `touched` instead, so that the instance restarts if the
+   * draft is undone.
    */
   touch(item: Item): void {
     const gate = this.#gate;
@@ -275,7 +279,8 @@ export class OneDraft {
     // Restart the instance if an ignored write from a timer or a listener of the task has made a call fail. Such a
     // callback would otherwise go on failing calls for ever.
     if (work.running !== "task" && this.clears.hasFailedCall) {
-      // Order the restart before undoing the running call's writes, so that this call fails too.
+      // Mark the instance for its restart first, and undo the running call's writes only then. The mark makes that call
+      // fail, so it cannot succeed without its writes.
       this.#taint(work, "a timer or listener of a task writes after the storage was cleared");
       this.undo(this.author);
     }

@@ -81,9 +81,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   readonly contents: Contents;
   readonly draft: OneDraft = new OneDraft(this);
   /**
-   * Counts the moments at which all writes of the instance were confirmed, to tell which code may know of a lost write.
-   * Lost writes are all from the last period, so only code that has used the storage in that period has to be kept from
-   * sending.
+   * Tells which code may know of a lost write, and so must send nothing more. A new period begins whenever the store
+   * has confirmed all writes, so lost writes are all from the last period. Each piece of work notes the period in which
+   * it has last used the storage (`Turn.usedPeriod`).
    */
   period = 0;
   /**
@@ -253,7 +253,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Called before the program writes. From now on, responses and messages have to check for unconfirmed writes again.
+   * Prepares for a write of the program: makes `isOpen` check for unconfirmed writes again. If a call writes during an
+   * outage, this first copies the unchanged record for the next instance (see `#confirmed`).
    */
   openDraft(isOfCall: boolean): void {
     if (this.#commits.problem !== undefined && isOfCall) this.#rememberRecord();
@@ -399,9 +400,9 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     };
     if (result instanceof Promise) result.then(ended, ended);
     else ended();
-    // Swallow the error that says that this instance has failed if it has been logged already, so that it does not end
-    // the process. Throw all other errors, including the error of a write after an ordinary stop, which has not been
-    // logged.
+    // If the callback rejects because this instance has failed, or because it has used stale state, ignore the error:
+    // the cause has been logged, and must not end the process. Throw all other errors. That includes the error of a
+    // write after an ordinary stop, which has not been logged.
     disown(result, (error) => {
       if (error !== this.failure || (this.#dropped === undefined && !turn.isStale)) throw error;
     });
@@ -427,7 +428,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   }
 
   /**
-   * Makes the next response or message wait until the store has confirmed that no other instance has loaded the record.
+   * Checks that no other instance has loaded the record, by scheduling a commit even if nothing has changed. The next
+   * response or message waits for that commit, and fails if the version of the record is out of date.
    */
   verify(): void {
     this.#commitSoon("write");
@@ -440,8 +442,8 @@ export abstract class OutputGate implements PermitWaiter, Writer {
   async finish(hook: () => unknown): Promise<void> {
     const { contents, draft } = this;
     const { changes } = draft;
-    // Ignore a failed commit unless the hook itself has written. The failure has been logged, and the callers that
-    // waited for the commit have got the error. The hook has no caller that needs to know.
+    // Do not fail the stop because an earlier commit has failed, unless the hook itself has written. That failure has
+    // been logged, and the callers that waited for the commit have got the error.
     const unlessTold = (error: unknown) =>
       error === this.failure || error === draft.taint?.failure ? undefined : Promise.reject(error);
     await this.run(hook).catch((error) => (draft.changes > changes ? Promise.reject(error) : unlessTold(error)));
@@ -540,7 +542,10 @@ export abstract class OutputGate implements PermitWaiter, Writer {
     this.#fail(`The writes of ${titleOf(this.name)} were not confirmed; ${why.replace(/\.$/, "")}.`);
   }
 
-  /** @internal Called when the store is read-only. If a write of this instance is pending, new calls wait. */
+  /**
+   * @internal Called when the store refuses writes because it is read-only. If a write of this instance is pending, new
+   * calls wait, so that they do not see a write that may never be stored.
+   */
   refused(): void {
     if (this.#due !== "nothing" || this.#inFlight !== undefined) this.isRefused = true;
   }

@@ -26,8 +26,8 @@ export interface ListHead {
   /** The number that the next page will get when it is written. */
   readonly nextPage: number;
   /**
-   * The position up to which the list has been searched for pages that a trim has left unused. If `start` is beyond it,
-   * more pages may have to be deleted. `firstPage` begins here or later.
+   * How far the search for pages that a trim has left unused (the sweep) has got, as a position in the list. If `start`
+   * is beyond it, the list was trimmed since, and more pages may have to be deleted.
    */
   readonly swept: number;
   /**
@@ -84,8 +84,8 @@ export interface PageRange {
 
 /**
  * A group of receipts that expire together. A receipt notes that a call with an idempotency key was handled. `since`
- * and `lastAt` are the times of its first and last receipt. `receipts` and `results` are the positions at which the
- * group ends in the lists of those names.
+ * and `lastAt` are the times of the group's first and last receipt. Receipts and stored results are entries of two of
+ * Rollcall's own lists. When the group expires, those lists are trimmed to the positions `receipts` and `results`.
  */
 export interface Period {
   readonly since: number;

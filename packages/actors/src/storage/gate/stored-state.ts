@@ -45,8 +45,9 @@ export interface SetAlarm {
   /** How many attempts in a row have begun and never ended, as far as the store knows. Each may be a crash. */
   interruptions?: number;
   /**
-   * The alarm that a start hook has set under the same name while this alarm was due. It takes the place of this alarm
-   * after the handler has run, unless the handler sets or deletes the alarm itself.
+   * The alarm that a start hook has set under the same name while this alarm was due. It waits here, in memory only, so
+   * that the due alarm still fires. It takes the place of this alarm when the handler has returned or the alarm is
+   * given up, unless the handler sets or deletes the alarm itself.
    */
   successor?: SetAlarm;
   /** For a task: the context of the call that has started it. */

@@ -38,9 +38,10 @@ interface LaterCall {
 /**
  * Keeps tasks from bringing deleted data back: ignores the writes of the runs that began before a `storage.clear()`.
  *
- * A write is attributed to a run by its asynchronous context, and a queue in the program can run the code of a later
- * call in the context of such a run. An ignored write may therefore belong to a call, so it fails the later calls that
- * are in progress.
+ * Only the asynchronous context says which run has made a write, and it can mislead: if the program has a queue of jobs
+ * that such a run has started, the job of a later call runs in the context of that run. That call's write is then
+ * ignored too, and the call must not succeed. So an ignored write fails all calls in progress that began after the
+ * `clear()`.
  */
 export class Clears {
   /**
@@ -91,8 +92,9 @@ export class Clears {
   }
 
   /**
-   * Whether a write of a task's run may be applied. If the storage was cleared since the run began, this returns false,
-   * and fails what the run sends and the later calls in progress.
+   * Whether a write of a task's run may be applied. False if the storage was cleared since the run began. In that case,
+   * the further calls and messages of the run are refused, and the calls in progress that began after the `clear()`
+   * fail, because the write may have been theirs.
    */
   admits(access: RunAccess, actor: string): boolean {
     if (access.clears === this.count && access.failure === undefined) return true;
@@ -130,14 +132,11 @@ export class TaskPatience {
   runs = 0;
   readonly #clock: Clock;
   /**
-   * When a call, and not a task, first added to the next write. From then on, only the usual timeout applies. Infinity
-   * if no call has a part in that write.
+   * When a call first had a write waiting for the next commit. A caller waits from then on, so the extra time that
+   * tasks get for the store stops growing (see `extraMs`). Infinity if no call has a part in that commit.
    */
   #nextAt = Infinity;
-  /**
-   * When a call first added to the write that is in flight, which ends the extra wait that tasks get for the store.
-   * Infinity if no call has a part in that write.
-   */
+  /** Like `#nextAt`, for the commit that is in flight. */
   #inFlightAt = Infinity;
   #overdueSince: number | undefined;
 
@@ -172,9 +171,10 @@ export class TaskPatience {
   }
 
   /**
-   * Notes that a commit has taken the next write, which is now the write in flight.
+   * Called when a commit takes the waiting writes, so that the time at which a call joined them (`#nextAt`) now counts
+   * for the commit in flight.
    *
-   * @param hasWrite false if nothing is sent, because the writes that were due have been undone
+   * @param hasWrite false if nothing is sent, for example because the writes that were due have been undone
    */
   taken(hasWrite: boolean): void {
     if (hasWrite) this.#inFlightAt = this.#nextAt;

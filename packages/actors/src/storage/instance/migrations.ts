@@ -22,8 +22,9 @@ export async function migrate(gate: OutputGate, migrations: readonly Migration[]
   // Let the migrations write to memory only, so that nothing of an unfinished migration can be committed.
   const drafting = { contents, failure: undefined, write: (change: () => void) => change(), confirm };
   const alarms = new InstanceAlarms(drafting, rules.clock);
-  // Let a migration replace a due alarm at once. During a start, the new time would otherwise wait in memory until the
-  // due alarm has fired. It could be lost there, because a migration does not run again.
+  // Let a migration replace a due alarm at once. If a start hook sets a due alarm to a later time, that time is kept in
+  // memory only, until the due alarm has fired. A migration must not be treated like that: it does not run again, so
+  // the new time could be lost.
   alarms.started();
   try {
     for (const migration of pending) {

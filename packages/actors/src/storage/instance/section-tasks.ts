@@ -16,8 +16,8 @@ import { SendAttempts } from "../sends/send-attempts.js";
 import { RESUME_MS, type SenderRules } from "../sends/sender.js";
 
 /**
- * The longest time between two of the alarms that wake an actor with pending sends, in milliseconds. After a move, that
- * alarm starts the actor on its new owner, which can then report the sends.
+ * While an actor has pending sends, its background alarm is set at most this far ahead, even if the next retry is
+ * later. So after a move, the actor soon starts on its new owner, which can then report stuck sends. In milliseconds.
  */
 const LAST_RESUME_MS = 60_000;
 /** How many calls of `onSendFailed` may wait in an actor's mailbox together, so that they share a commit. */
@@ -39,9 +39,9 @@ export interface SectionRules extends ReceiptRules, ReceiverRules, SenderRules, 
 }
 
 /**
- * Connects the lists, sends and receipts of idempotency keys of one instance, and starts the background work that its
- * record asks for: writing and deleting pages, delivering sends, calling `onSendFailed`, and forgetting expired
- * receipts.
+ * Starts the background work that the record of one instance asks for: writing and deleting pages of lists, delivering
+ * sends, calling `onSendFailed`, and forgetting expired receipts of idempotency keys. It also passes incoming sends and
+ * calls with such a key to the code that drops their repetitions (`handle`).
  */
 export class SectionTasks {
   readonly #gate: OutputGate;

@@ -9,7 +9,7 @@ interface FollowedList<Entry> {
   readonly actor: string;
   readonly name: string;
   readonly pages: Pages;
-  /** The end of the list when the method called `followList`. It may include entries that are not durable yet. */
+  /** The end of the list at the call of `followList`. It may include entries that are not durable yet. */
   readonly end: number;
   readonly decode: (entry: Stored) => Entry;
 }
@@ -17,16 +17,20 @@ interface FollowedList<Entry> {
 type Place = Omit<ListCursor, "taken">;
 
 /**
- * Implements `followList`: yields the durable entries of a list from a position on, and then waits for new entries. A
- * follower holds one page at most, however far it is behind.
+ * Implements `followList`: yields the durable entries of a list from a position on, and then waits for new entries. It
+ * holds one page at most, however far it is behind.
  *
- * - When the reader calls the method again, `from` is ignored. So the method can compute it, such as `list.end - 50`.
- *   Neither a move nor a shutdown waits for the stream.
+ * The *method* below is the actor's generator that calls `followList`, and the *reader* is the caller that iterates
+ * over its stream. After a move, a crash or an outage of the store, Rollcall on the reader's side calls the method
+ * again by itself, and passes the position that the reader has reached. So neither a move nor a shutdown waits for the
+ * stream.
+ *
+ * - In such a repeated call, `from` is ignored. So the method can compute it, such as `list.end - 50`.
  * - If the method maps or filters the entries, each value arrives once, provided that it depends only on its entry.
  *   Values that the method yields before `followList` arrive only the first time.
  * - If the method runs again and returns without `followList`, the stream fails with `INVALID_ACTOR`.
- * - A reader that has an entry does not get its replacement.
- * - After `erase`, the reader starts the entity again, and fails with `INVALID_ARGUMENTS`.
+ * - If `replaceEntry` changes an entry that the reader has got already, the reader does not get the new entry.
+ * - After `erase`, the repeated call starts the entity again, and the stream fails with `INVALID_ARGUMENTS`.
  * - A reader on a release without `followList` gets an ordinary stream, which ends when the actor moves.
  */
 export async function* follow<Entry>(list: FollowedList<Entry>, from: number): AsyncGenerator<[number, Entry], never> {
@@ -46,8 +50,8 @@ export async function* follow<Entry>(list: FollowedList<Entry>, from: number): A
   try {
     await feed.refresh();
     if (resumed === undefined && from > feed.head.end) {
-      // `from` is beyond the durable end, so it depends on uncommitted appends of a running call. Wait for their
-      // commit. If the call throws, the list ends before `from`.
+      // `from` is beyond the durable entries, so it counts appends of a running call that are not committed yet. Wait
+      // for their commit. If that call throws instead, the stream begins at the end that the list has then.
       await Promise.allSettled([gate.pass(undefined)]);
       await feed.refresh();
     }

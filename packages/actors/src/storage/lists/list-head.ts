@@ -7,14 +7,18 @@ import type { ListHead, PageRange, Replacement } from "../gate/section-forms.js"
 import { type Sized, sized } from "../gate/section-values.js";
 
 /**
- * The size of a page: at either limit, an append turns the newest entries of a list (its tail) into a page, which then
- * leaves the actor's record. The limits are higher than `LONG_TAIL`, so many entries in one commit get large pages.
+ * The size of a large page: at either limit, an append turns the newest entries of a list (its tail) into a page, which
+ * then leaves the actor's record. As a rule, only many appends between two commits get this far, because each commit
+ * already cuts off a tail that has reached the lower limits of `LONG_TAIL`.
  */
 const PAGE = { bytes: 12 * 1024, entries: 64 };
 /**
  * The size at which a commit turns the newest entries of a list (its tail) into a page, which is a record of its own.
- * Until then, each commit writes them again. PostgreSQL compresses a row above 2 kB, and moves it to another table.
- * With the second limit, a tail of small entries stays below 2 kB, and large entries still share a page.
+ * Until then, each commit writes them again. Either limit is enough: the bytes of the tail, or those bytes times its
+ * number of entries.
+ *
+ * The second limit cuts a tail of small entries before it has 2 kB, above which PostgreSQL compresses a row and moves
+ * it to another table. Large entries reach the first limit instead, so several of them can still share a page.
  */
 const LONG_TAIL = { bytes: 3_000, bytesTimesEntries: 16_000 };
 /**

@@ -20,8 +20,9 @@ export class PageWriter {
   readonly #pages: Pages;
   readonly #clock: Clock;
   /**
-   * The pages that were loaded ahead and are not written yet, with their versions, so that writing them needs no
-   * further load. By the id of the list. A list with an entry here has got a page before, and counts as growing.
+   * The future pages that are reserved, by the id of their list. A page has to be loaded before it is written, to get
+   * its version, and these pages were loaded ahead, so writing them needs no further load. A list that is in this map
+   * has got a page before, and counts as growing.
    */
   readonly #claims = new Map<string, readonly ClaimedPage[]>();
   /**
@@ -47,9 +48,11 @@ export class PageWriter {
   }
 
   /**
-   * Notes that a commit is taking a write of the record, which makes the boundaries of its full pages durable.
+   * Called when a commit takes the actor's record. A full page may be written only when a commit has stored which
+   * entries it has (its boundaries), so this remembers the pages that can follow this commit. It also notes whether the
+   * actor is busy (see `BUSY_MS`).
    *
-   * @param lists the lists that have full pages in that write
+   * @param lists the lists that have full pages in that commit
    */
   writing(lists: readonly ListHead[]): void {
     const now = this.#clock.now();

@@ -130,8 +130,8 @@ export class Pager implements BackgroundTask {
     const positions = [...entries.keys()].filter((position) => position < paged).sort((one, other) => one - other);
     const reader = new ListReader(pages, list);
     await gate.durable();
-    // Replacements of trimmed entries need a rewrite only in the page that has the start of the list. All earlier pages
-    // are going to be deleted.
+    // If a replaced entry has been trimmed since, do not rewrite its page, which is going to be deleted. Rewrite the
+    // page with the start of the list instead, because that page stays, and may still contain the old entry.
     let doneUntil = start < paged ? 0 : paged;
     let count = 0;
     for (const position of positions) {

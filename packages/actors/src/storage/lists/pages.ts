@@ -49,8 +49,8 @@ export class Pages {
   readonly #collection: string;
 
   /**
-   * @param collection the collection of the type's records. The collection of the pages sorts after it, so that the
-   *   export of an older release reads the pages later than the records
+   * @param collection the collection of the type's records. The name of the pages' collection sorts after it, so that
+   *   the export of an older release reads the records first, and does not miss the pages that are written meanwhile
    */
   constructor(queue: StoreQueue, collection: string) {
     this.#queue = queue;
@@ -101,8 +101,8 @@ export class Pages {
   }
 
   /**
-   * Replaces entries of a durable page. Loading the page first makes each earlier write of it fail that is still under
-   * way.
+   * Rewrites a durable page with the entries that `replaceEntry` has changed. It loads the page first, which makes all
+   * earlier writes of the page fail that are still under way, so they cannot bring old entries back.
    *
    * @param confirm awaited between the load and the commit, and resolves only while the instance owns its record
    * @returns the position after the page

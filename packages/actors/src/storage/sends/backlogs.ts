@@ -34,13 +34,13 @@ interface Taken {
 /**
  * Moves the sends of one instance from its *backlogs* (lists of the sends that did not fit into the record) towards its
  * *channels* (the queues in the record), from which they are delivered. A send leaves one place and enters the next in
- * one commit, so it is never lost or doubled. While a backlog exists, new sends join that backlog and no later place,
- * so the move is right whether the running method returns or throws.
+ * one commit, so it is never lost or doubled. While a backlog exists, a running method adds its sends to that backlog,
+ * and not to the place that they move to next. So undoing the method's sends never undoes a move.
  *
  * There is a backlog for each busy receiver, and one for each type of entities with many receivers. `rollcall entity`
  * shows the latter as a list, such as `sends to feed "*"`.
  *
- * A sender works on 128 receivers at a time. A receiver that fails makes room for the next one, but its first sends
+ * A sender delivers to 128 receivers at a time. A receiver that fails makes room for the next one, but its first sends
  * stay in the record, as rejected sends do. Each commit of the sender writes those sends, so thousands of failing
  * receivers make it slow. If they fill three times `maxStorageBytes`, the backlog of their type waits until some have
  * ended.
@@ -103,14 +103,14 @@ export class Backlogs {
     // that they hold up no other receiver.
     if (channels.filter(([, { queue }]) => queue[0]?.attempts === undefined).length >= UNDER_WAY) return false;
     if (!this.#isCrowded() && lists.bytes < MAX_UNPAGED_BYTES) return true;
-    // The record is full. Go on only if none of its pending or rejected sends is for a receiver of this overflow list,
-    // so that other receivers cannot block the list.
+    // The record is full, so the backlog would normally wait. But go on if none of the pending or rejected sends in the
+    // record is for a receiver of this backlog. Otherwise the sends to other receivers could block it for ever.
     return channels.length === 0 && ![...rejected.now.values()].some(({ to }) => covers(address, to));
   }
 
   /**
    * Whether no more sends should enter the record: it is nearly full, or too many rejected sends wait for their first
-   * `onSendFailed`. One share of the room stays free for the sends that `onSendFailed` makes.
+   * `onSendFailed`. Room of one `maxStorageBytes` is left for the sends that `onSendFailed` makes.
    */
   #isCrowded(): boolean {
     const { rejected, sends } = this.#sections;

@@ -37,8 +37,9 @@ const WINDOW = { first: 4, most: 1_024 };
  */
 const WINDOW_MS = 100;
 /**
- * How long a receiver should need for the windows of all senders of one type and node together, in milliseconds. With
- * larger windows, their sends would time out in the receiver's mailbox.
+ * Keeps many senders together from sending so much to one receiver that their sends time out in its mailbox. The
+ * senders of one type on this node share this time, in milliseconds: each sizes its window so that the receiver handles
+ * it within its share, or within `WINDOW_MS` if that is shorter.
  */
 const ALL_WINDOWS_MS = 500;
 
@@ -192,8 +193,9 @@ export class ChannelDelivery implements SendWork {
     let firstAt: number | undefined;
     const calls = queue.slice(0, this.#window).map(async ({ args, context, method }, at) => {
       const once = { channel: id, number: done + 1 + at, done, ticket };
-      // Pass an interceptor's refusal on to the receiver. Only the receiver can reject a send, because an earlier
-      // attempt may have taken effect.
+      // If an interceptor on this node refuses the call, pass its error to the receiver, which stores it as the
+      // rejection. The sender cannot reject the send by itself: only the receiver knows whether an earlier attempt has
+      // taken effect.
       const onRefused = (error: unknown) => {
         const refused: SendOptions = { once: { ...once, refusal: storeError(this.#rules, error) } };
         return target.call("a send that an interceptor has refused", [], refused, {} as ActorCall);

@@ -18,8 +18,9 @@ import { interrupted, reviveError, storeError } from "../once/stored-errors.js";
 
 /**
  * How long, at least, a receiver remembers that a sender has closed a queue of sends (channel), so that it can refuse
- * late copies of those sends. In milliseconds. A shorter time would be safe too: more senders would have to fetch a new
- * ticket, and repeat their send.
+ * late copies of those sends. In milliseconds. A shorter time would be safe too, because forgetting a channel makes all
+ * tickets from before its closing invalid (see `Receiver`). More senders would then have to fetch a new ticket, and
+ * repeat their send.
  */
 const REMEMBER_MS = 10_000;
 
@@ -42,9 +43,10 @@ export type SendResponse = "done" | "again" | Rejection;
  *
  * A copy of a send can arrive even after that, from a sender that was paused, and must not open the channel again. So
  * only a send with a valid *ticket* opens a channel. A ticket names this instance, and how many channels it has closed
- * so far. A sender gets its ticket before it confirms that it owns its record and that the send is pending. The channel
- * is therefore closed after the ticket was issued: by this instance, which remembers that, or by another instance,
- * which refuses the ticket.
+ * so far. A sender first gets its ticket, and only then confirms that it owns its record and that the send is pending.
+ * So if the channel is closed when a copy arrives, it was closed after the copy's ticket was issued. The copy is then
+ * refused in each case: this instance remembers that it has closed the channel, or it has forgotten a channel that was
+ * closed after the ticket, or the ticket names another instance.
  */
 export class Receiver {
   readonly #gate: OutputGate;

@@ -36,7 +36,10 @@ export interface SendWork {
   next(): Send | undefined;
   /** Writes the count of attempts and the time of the next attempt into the stored send that `next` returns. */
   note(attempts: Attempts): void;
-  /** How long the next attempt has to wait for a reason other than the stored backoff, in milliseconds. */
+  /**
+   * How long the next attempt has to wait whatever the stored backoff says, in milliseconds. `onSendFailed` gets such a
+   * pause after it has blocked calls for too long.
+   */
   pauseMs?(): number;
   attempt(): Promise<void>;
   /**
@@ -52,12 +55,13 @@ export interface SendWork {
 /**
  * Applies the retry policy to the sends of one instance, and to its compensations (calls of `onSendFailed`).
  *
- * A first attempt is not stored, so a send that succeeds costs no further commit. In exchange, a send that is loaded
- * without attempts counts as interrupted once. Each later attempt is durable before it begins.
+ * An attempt that may have crashed a process counts as *interrupted*, and gets a longer backoff than an error. To
+ * notice such a crash, each retry is durable before it begins. A first attempt is not stored beforehand, so a send that
+ * succeeds costs no further commit. In exchange, a send that is loaded without attempts counts as interrupted once.
  *
  * A send that gets no response within `callTimeoutMs` counts as interrupted, because the sender cannot tell that from a
- * crash. If the receiver turns out to have survived, further attempts get a minute for their response, and the pauses
- * of an error.
+ * crash. If the receiver turns out to have survived, further attempts wait at least a minute for their response, and
+ * back off only as after an error.
  *
  * A delivery counts against `maxBackgroundTasks` of the sender's node until its response or timeout, and a compensation
  * until its commit. The sends to one receiver fill at most a quarter of that limit.
@@ -67,8 +71,8 @@ export class SendAttempts {
   readonly #rules: RetryRules;
   readonly #loaded = new WeakSet<Send>();
   /**
-   * The retries in progress, by their stored counts. Each function stores its attempt as failed, in case the instance
-   * stops first.
+   * The retries in progress, each with a function that stores it as an ordinary failure. `withdraw` calls these
+   * functions at a stop, so that the retries do not count as crashes. The key is the `attempts` of the stored send.
    */
   readonly #running = new Map<Attempts, () => void>();
   #isStopping = false;
@@ -165,7 +169,8 @@ export class SendAttempts {
 
   #retryAt(failures: number, begunAt: number): number {
     const [now, pauseMs] = [wallTime(this.#rules.clock), afterFailure(failures)];
-    // Add jitter, so that two receivers that have timed out waiting for each other do not meet again.
+    // Add jitter. Two actors may have timed out because each was waiting for the other, and would do so again if they
+    // retried at the same time.
     const rangeMs = Math.min(now - begunAt, pauseMs) / 2;
     // Make the step of the jitter a power of two, so that attempts of a similar length get the same steps.
     const stepMs = 2 ** Math.floor(Math.log2(Math.max(1, rangeMs / JITTER_STEPS)));
