@@ -19,8 +19,9 @@ export interface CommitQueueContext {
   readonly outage: Outage;
   readonly callTimeoutMs: number;
   /**
-   * From so many writes on, the queue splits them between two overlapping commits. The process then prepares one commit
-   * while the database works on the other. If the number is infinite, commits never overlap.
+   * When this many writes are queued or in flight, the queue splits them between two overlapping commits. The process
+   * then prepares one commit while the database works on the other. If the number is infinite, the queue waits for each
+   * commit before it begins the next.
    */
   readonly splitWrites: number;
   readonly commit: (writes: readonly RecordWrite[], bytes: number) => Promise<readonly WriteResult[]>;
@@ -128,8 +129,8 @@ export class CommitQueue {
     const attemptMs = this.#context.clock.now() - begunAt;
     const waits = taken.map(async (each) => {
       const { failures = 1, since = begunAt } = each.locked ?? {};
-      // Give the write of a task no more time than that of a call here, because each attempt keeps a connection from
-      // all other keys.
+      // Ignore the extra time that the write of a task gets in an outage. Each attempt on a locked record blocks a
+      // connection to the database, which other actors need.
       const patience = {
         ...this.#patienceOf(each.writer, since - attemptMs),
         forMs: this.#callPatienceMs(each.writer),
@@ -207,7 +208,8 @@ export class CommitQueue {
       const { error } = this.#context.outage;
       if (error !== undefined) for (const writer of this.#writers) void this.#hold(writer, error);
       while (this.#mayCommit()) void this.#commit();
-      // Replace the empty set. V8 frees the tables of an old set only in a full collection.
+      // Use a new set, to save memory. Once a set is long-lived, V8 frees the internal tables that it leaves behind
+      // only in a full garbage collection.
       if (this.#writers.size === 0) this.#writers = new Set();
       this.#committing = undefined;
     });
@@ -291,8 +293,9 @@ function refuse({ unknown, writer }: TakenWrite, error: unknown): void {
 const notStored = (error: unknown) => `they are not stored: ${describeThrown(error)}`;
 
 /**
- * Whether a refused write belongs to an actor whose record no earlier attempt can have changed, so that its callers can
- * be told that the write is certainly not stored. A removal never counts, because `repeat` gives it up at once.
+ * Whether a write that a read-only store has refused has certainly left its actor's record unchanged, in all attempts.
+ * If it fails in the end, its callers can be told that it is not stored. False for the removal of a record, so that it
+ * goes to `repeat`, which gives it up at once.
  */
 function isUntouched(taken: TakenWrite): boolean {
   return taken.writer.unchanged !== undefined && !taken.unknown && !taken.isReclaimed && !isRemoval(taken);

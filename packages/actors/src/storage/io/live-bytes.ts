@@ -18,8 +18,8 @@ const GROWTH = { share: 1 / 4, holdMs: 2_000 };
  */
 const EVICT_AT_ONCE = 2_000;
 /**
- * So many entities can load beyond the memory limit even if their states overfill the reserve (the extra memory for
- * such loads), because running entities may be waiting for them.
+ * While fewer entities than this use the reserve (the extra memory beyond the limit), another one may load even if the
+ * reserve is full. A few large states would otherwise block a load that a running entity waits for.
  */
 const MIN_BORROWERS = 8;
 /** The least and the most pause between two checks for free memory, while there is none. In milliseconds. */
@@ -109,12 +109,15 @@ interface Entry {
 }
 
 /**
- * Bounds the memory of the stored entities that run on one node. Idle entities make room, loads wait for it, and calls
- * wait for the commits of states that have grown. Nothing waits because of the overhead of busy instances: a load that
- * waits has much of that overhead already, and workers and streams would keep it waiting for good.
+ * Bounds the memory of the stored entities that run on one node. Near the limit, idle entities are stopped. At the
+ * limit, loads wait. If states keep growing beyond it, new calls wait for the pending commits.
  *
- * Busy entities may wait for one that has to load. So there is a *reserve* of the size of the limit, for the loads that
- * they can have caused.
+ * Only the size of the states makes loads and calls wait. The other memory of an instance (its *overhead*) does not: an
+ * actor that waits for its load takes much of that memory already, and instances that stay busy, such as workers and
+ * those with streams, would keep it waiting for good.
+ *
+ * A busy entity may be calling an entity that has to load, and would never become idle if that load waited for memory.
+ * So loads that running entities can have caused may use a *reserve* beyond the limit, of the same size as the limit.
  *
  * Types with neither a store nor the option `maxLive` share another 1/8 of the heap. Each of their entities counts as 1
  * kB, or as 2 kB if it has `onAlarm`. At that limit, the type that takes most passivates its idle entities. The alarms
@@ -141,8 +144,8 @@ export class LiveBytes {
   #evicting: [SizedInstance, Entry][] = [];
   #growth = 0;
   /**
-   * A counter that puts loaded entities and the calls for waiting loads in one order. It tells whether a running entity
-   * can have caused a load.
+   * A counter that numbers two kinds of events in their order: an entity was loaded, and a call has arrived for an
+   * actor that waits for its load. A running entity can have made such a call only if the entity has the lower number.
    */
   #sequence = 0;
   #sweeps = 0;
@@ -288,8 +291,9 @@ export class LiveBytes {
   }
 
   /**
-   * Whether a load may go ahead while the memory is full, by using the reserve beyond the limit. The second half of the
-   * reserve is lent slowly, so that calls from outside do not take it before the calls of running entities.
+   * Whether a load may go ahead while the memory is full, by using the reserve beyond the limit. For the second half of
+   * the reserve, each load first waits for `POLL_MS.most`. Calls from outside would otherwise use it up before the
+   * running entities have made their calls.
    */
   #mayBorrow(waitedMs: number): boolean {
     const { bytes, count } = this.#borrowed;
@@ -331,7 +335,8 @@ export class LiveBytes {
     let isCommitting = false;
     for (const [instance, entry] of this.#entries) {
       const { cell, waiting } = instance;
-      // Measure again, because a call that has thrown has taken back its writes.
+      // Measure again: the writes of a call that has thrown are undone, which changes the size without a call of
+      // `written`.
       this.#measure(entry, instance);
       isCommitting ||= waiting > 0;
       if (cell.handled !== entry.handled) entry.usedAt = sweep;

@@ -50,8 +50,9 @@ interface Lane<Found> {
 }
 
 /**
- * Gathers loads into requests, which overlap only on a distant store. The collections take turns, so that large states
- * delay only their own type.
+ * Gathers the loads of many records into few requests to the store. One request is in flight at a time, or a few if the
+ * store is distant (see `RequestWindow`). The collections take turns, so that a type with large states does not hold up
+ * the loads of other types for long.
  */
 export class LoadQueue<Found extends StoredRecord | null> {
   readonly #context: LoadQueueContext<Found>;
@@ -113,8 +114,8 @@ export class LoadQueue<Found extends StoredRecord | null> {
       share += lane.waiting.size / lane.atOnce;
     }
     if (waiting === 0 || this.#inFlight.requests === 0) return waiting > 0;
-    // Do not overlap requests if a whole request is waiting, requests have timed out, or memory is short. The
-    // throughput or the memory is the limit then, and overlapping only helps against latency.
+    // Do not overlap requests if enough loads wait to fill a request, requests have recently timed out, or memory is
+    // short. The throughput or the memory is the limit then, and overlapping only helps against latency.
     if (share >= 1 || this.#maxBytes < BATCH_BYTES || live?.isCrowded || live?.isFull()) return false;
     const now = clock.now();
     const opensAt = this.#inFlight.opensAt(waiting, now);
@@ -181,12 +182,13 @@ export class LoadQueue<Found extends StoredRecord | null> {
     } catch (error) {
       const verdict = await judge(error, loads, ({ id }) => id, begunAt);
       if (isTimeout(error)) this.#shrink(ids);
-      // Repeat the loads of a slow request once. The request may have been too large for the link, through no fault of
-      // most of its records.
+      // If the request has timed out although the store works, repeat its loads once, in smaller requests. It may just
+      // have been too large for the network, and most of its records may load in time.
       const isRepeated = (each: Load<Found>) => verdict.isSlow && loads.length > 1 && !each.hasTimedOut;
       for (const each of verdict.failed) if (!isRepeated(each)) each.reject(error);
       this.#putBack(verdict.failed.filter(isRepeated).map((each) => ({ ...each, hasTimedOut: true })));
-      // Fail the queued loads, too. Otherwise the timeouts of a stalled store would add up.
+      // If the store has stalled, fail the queued loads, too. Otherwise each batch of them would wait for a timeout of
+      // its own, one after the other.
       if (isTimeout(error) && !verdict.isSlow) this.#rejectWaiting(error);
       for (const part of verdict.again) await this.#load(part, share);
     }

@@ -28,9 +28,10 @@ export interface OpenRequest {
 }
 
 /**
- * Tells lost requests from slow ones before their timeout. While a request is late, one probe at a time asks the store.
- * The request is lost if a probe overtakes it, and the store has also left a probe or a small request without a
- * response.
+ * Finds out that a request to the store was lost, as in a failover, without waiting for its timeout. While a request is
+ * late, one small test request (a probe) at a time checks whether the store responds. The late request counts as lost
+ * if a probe succeeds before it, and a probe or a small request has also gone without a response since it was sent.
+ * Without that second sign, the request may just be large and slow.
  *
  * The node sends a lost request once more, and the store applies each write at most once.
  *
@@ -41,7 +42,10 @@ export interface OpenRequest {
 export class LostRequests {
   readonly #clock: Clock;
   readonly #probe: (signal: AbortSignal) => Promise<unknown>;
-  /** The requests in flight. Not a `Set`, whose outdated tables would carry ended requests into the old generation. */
+  /**
+   * The requests in flight. An array, because the internal tables that a `Set` leaves behind in V8 would keep ended
+   * requests in memory until a full garbage collection.
+   */
   #open: OpenRequest[] = [];
   readonly #next: DeadlineTimer;
   readonly #grace: DeadlineTimer;
@@ -126,7 +130,8 @@ export class LostRequests {
     try {
       await this.#probe(probing.signal);
     } catch {
-      // Ignore the failure of this test request. The late requests report their own errors.
+      // Do not report this error, because the late requests report their own. The next review counts this probe as one
+      // without a response.
       return;
     }
     if (this.#probing !== probing) return;

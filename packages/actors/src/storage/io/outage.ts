@@ -45,10 +45,10 @@ export interface OutageContext {
 /**
  * Lets loads and writes wait while the store is interrupted, by an election, a restart or new credentials. However many
  * of them wait, one probe at a time asks the store. If the outage has already lasted longer than a load or a write may
- * wait, that work waits only for the next probe.
+ * wait, that work fails as soon as the next probe fails.
  *
  * A request that exceeds the `timeoutMs` of the store counts as an interruption. If a node joins during an outage,
- * shards with running actors move to it only afterwards.
+ * shards with running actors normally move to it only afterwards, because it could not load them.
  */
 export class Outage {
   readonly #context: OutageContext;

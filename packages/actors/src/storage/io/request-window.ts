@@ -30,8 +30,8 @@ export interface WindowedRequest {
  * The congestion window of one queue: decides when a request may begin beside those in flight.
  *
  * A distant store responds to several requests as fast as to one, so a call should not wait for the request of another
- * key. A busy store responds to them later, and does less work if they are batched. So requests overlap only while they
- * are small for their latency, and none of them is late.
+ * key. A busy store responds to them later, and does less work if they are batched. So requests overlap only while the
+ * latency is longer than the estimated work for their entries (`ENTRY_MS`), and none of them is late.
  */
 export class RequestWindow {
   /**

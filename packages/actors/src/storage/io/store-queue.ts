@@ -76,8 +76,8 @@ export class StoreQueue {
    */
   isReadOnly = false;
   /**
-   * @internal The latest request for due alarms. The next request waits for it, because the listings of all types
-   * would otherwise take all connections from the calls after a move.
+   * @internal The latest request for due alarms, of any type. The next one waits for it. After shards have moved, all
+   * types list their alarms at once, and would otherwise leave no connection for calls.
    */
   lastAlarmPage: Promise<unknown> | undefined;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
@@ -97,9 +97,9 @@ export class StoreQueue {
   readonly #commits: Readonly<Record<"small" | "large", CommitQueue>>;
   readonly #outage: Outage;
   /**
-   * Keeps a commit without a response from creating its records later. Such a commit depends on the versions of its
-   * shards' locks (guards), so a load raises these versions. In that load each lock stands in as its own guard, so that
-   * a missing one is not created.
+   * Keeps a commit that has had no response from creating its records later. Such a commit succeeds only while its
+   * shards' locks (its guards) keep their versions, so this loads the locks, which raises their versions. `guardOf` is
+   * passed because a load with a guard leaves a missing record missing, and no lock should be created here.
    */
   readonly #creations = new OpenCreations((guards) =>
     this.store.claim(guards, { ...this.#request, guardOf: (id) => id }),
@@ -204,7 +204,8 @@ export class StoreQueue {
   async has(id: RecordId): Promise<boolean> {
     if (this.#reads !== undefined) return !isEmpty(await this.#reads.load(id));
     const query = { collection: id.collection, from: id.key, limit: 1 };
-    // Queue the listings here and not in the store, because the timeout of a request begins when it is made.
+    // Wait here if `LISTINGS` requests are in flight. A request that waited inside the store would use up its timeout
+    // meanwhile.
     const before = this.#listings.length < LISTINGS ? undefined : this.#listings.shift();
     const listing = Promise.resolve(before).then((error) => {
       if (isTimeout(error) && this.problem !== undefined) throw error;

@@ -35,8 +35,8 @@ export interface Writer {
    */
   fenced?(): void;
   /**
-   * @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. In a
-   * read-only phase of the store, such a writer waits through that write, and not a second time.
+   * @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. If the store
+   * is read-only, that write already waits for the store, so the queue starts no second wait for the writer.
    */
   readonly isWriting?: boolean;
   /** @internal Tells the writer that its write has to wait, because the store is read-only at present. */
@@ -54,8 +54,9 @@ export interface Writer {
   readonly ownsEmptyRecord?: boolean;
   /**
    * @internal
-   * Resolves when the writer may be sure again that this node owns its key. After a late renewal of the node's lease,
-   * the queue waits for this before it relies on {@link ownsEmptyRecord}.
+   * Resolves when it is certain that no later instance of the actor has loaded the record. While the renewal of the
+   * node's lease is late, that is uncertain, and {@link ownsEmptyRecord} is false. The queue then waits for this,
+   * instead of failing the write.
    */
   owned?(): Promise<void>;
   /** An estimate of what the next write will cost (see {@link costOf}). Large writes go into a queue of their own. */

@@ -31,8 +31,9 @@ const PERIODS = 4;
 
 /**
  * The stored outcome of one call with an idempotency key. `key` is a hash of that key, and `call` a hash of the method
- * and its arguments. With `isApart`, `outcome` is a position in the list of results. A later receipt of a key replaces
- * an earlier one.
+ * and its arguments. The kind `begun` stands for a method that has committed before its end. With `isApart`, the
+ * outcome was too large for the receipt, and `outcome` is its position in the list of results. A later receipt of a key
+ * replaces an earlier one.
  */
 type Receipt = readonly [key: string, call: string, kind: "ok" | "error" | "begun", outcome: Stored, isApart?: true];
 
@@ -129,7 +130,8 @@ export class Receipts {
   forgetExpired(): void {
     const sections = this.#sections;
     const { periods } = sections;
-    // Remove nothing while the index loads, because the index counts the receipts that it reads.
+    // Remove nothing while the index loads. It takes the position of each receipt from the order in which it reads
+    // them, so a gap would shift the positions.
     if (this.#loading !== undefined) return;
     for (const [name, period] of periods.now) {
       if (this.#expiryOf(period) > wallTime(this.#rules.clock)) break;

@@ -7,7 +7,8 @@ import type { Turn } from "../gate/turn.js";
  */
 export interface Outcomes {
   /**
-   * Called when the method commits early, while it is still running. After a crash, this note is all that remains.
+   * Called when the method commits early, while it is still running, so that this commit can note that the method has
+   * begun. After a crash, only such a note keeps a repetition from running the method again.
    *
    * @param hasWritten false if the method has written nothing, and has only made a call, published or flushed
    */
@@ -22,7 +23,8 @@ export interface Outcomes {
   /**
    * Called when the method has thrown, after its writes since its last commit have been undone.
    *
-   * @returns the response for the caller, unless it throws the error that the caller gets
+   * @returns the response for the caller
+   * @throws the error for the caller, if the call is to fail
    */
   threw(error: unknown): unknown;
 }

@@ -1,7 +1,8 @@
 /**
- * The name of the entity type whose records share a collection with those of scheduled jobs, because released nodes
- * store them that way. If a job and an entity (the two *sharers*) want the same key, the later one gets that key with a
- * prefix, which no other stored key has, so that they do not overwrite each other.
+ * Keeps scheduled jobs apart from the entities of a type that is named "job". Both have their records in the same
+ * collection, because earlier releases store them that way. If a job and an entity (the two *sharers*) want the same
+ * key, the later one gets that key with a prefix that no other stored key has, so that they do not overwrite each
+ * other.
  */
 import type { KeysQuery, RecordId, StoredRecord } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";

@@ -20,7 +20,8 @@ export class RenamedTypes {
   readonly #hosted = new Set<string>();
   /**
    * The types that had records when this node began to use the store. A hosted type that is not among them is new, and
-   * may be a renamed one. Empty until the node knows their hosts, and for good if this node hosted all of them then.
+   * may be a renamed one. Empty until this node has learnt which types the other members host. It stays empty if this
+   * node already hosted all stored types, because none was left behind then.
    */
   #stored: readonly string[] = [];
   #hasWarned = false;

@@ -100,8 +100,9 @@ export class StoreRecords implements TypeRecords {
     try {
       return await this.#session.open(this.#owner, shard, load);
     } finally {
-      // Give the shard's lock back after this use if the shard has moved meanwhile. A move waits for actors, and not
-      // for a repair or for the load of an actor that was given up.
+      // If the shard has left this node meanwhile, have its lock released as soon as its records are closed. That can
+      // happen because a move waits for running actors, but not for a repair, or for the load of an actor that was
+      // given up.
       if (!this.#needsLock(shard)) this.release(shard);
     }
   }

@@ -16,7 +16,9 @@ import type { Starter } from "../io/live-bytes.js";
 
 export type RecordChange = Pick<RecordWrite, "alarms" | "isLast" | "state">;
 
-/** The actor, or the repair, for which a record is opened. */
+/**
+ * What a record is opened for: an actor that starts, or a repair, which rewrites the record without running its actor.
+ */
 export interface Opener extends Starter {
   readonly name: string;
   /**
@@ -26,9 +28,14 @@ export interface Opener extends Starter {
   readonly needsRecord?: boolean;
 }
 
-/** The records of one type: in a store, or in the memory of their shards. Keys are in their stored form. */
+/**
+ * The records of one type: in a store, or in the memory of their shards. Keys are already escaped with `toStoredKey`.
+ */
 export interface TypeRecords {
-  /** Whether the store is unavailable, so that the next owner of a shard could not load what runs on this node. */
+  /**
+   * Whether the store is unavailable. Shards with running actors then normally stay on this node, because their next
+   * owner could not load the actors.
+   */
   readonly isUnavailable: boolean;
   /** Loads a record for its only writer. The shard stays locked until {@link close}. */
   open(opener: Opener, key: string, shard: number): Promise<OpenRecord>;

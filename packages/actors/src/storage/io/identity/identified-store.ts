@@ -30,8 +30,9 @@ const RETRY_MS = 10;
  */
 const FRESH_MS = 2_000;
 /**
- * The least time for which a failover of the database holds up commits, in milliseconds. A failover can lose writes.
- * But none fits between two writes that are closer together, so only the later one has to be checked for a loss.
+ * The least time that a failover of the database is assumed to take, in milliseconds. A failover can lose the last
+ * writes before it. If two writes are confirmed within this time, no failover came between them, so the node checks
+ * only the later one for a loss.
  */
 const FAILOVER_MS = 50;
 /**
@@ -146,8 +147,8 @@ export class IdentifiedStore implements Store {
   #actorWrittenAt = -Infinity;
   #signing: Promise<RecordId> | undefined;
   /**
-   * Whether the next load first has to check that the store has lost no confirmed writes. Set when a request has
-   * failed, as in a failover, or a write has met a version conflict, since the last such check.
+   * Whether the next load first has to check that the store has lost no confirmed writes. Set when a request fails, as
+   * in a failover, or a write meets a version conflict. Cleared when such a check begins.
    */
   #isSuspect = false;
   #shownAt = -Infinity;
@@ -185,10 +186,10 @@ export class IdentifiedStore implements Store {
       if (peeked !== undefined && version === 0) this.#noteLoads(ids, records.slice(1), loaded, created);
       else if (version <= copy.version) this.wentBack(copy);
       if (this.#copy?.key === copy.key && version > this.#copy.version) this.#copy = { ...copy, version };
-      // Check whether the store has lost writes if a missing record is offered a lower version than the last new record
-      // got, because new records take their versions from one clock or counter. `guard` marks a record that the load
-      // has left missing, and `version` is the one that the load would have given it. A lower version alone is no
-      // proof: a clock can also step back without a loss.
+      // New records take their versions from one clock or counter of the store. If it is now behind the last record
+      // that this node has created, the store may have lost writes. A clock can also just step back, so let `compare`
+      // decide. A result with a `guard` is a missing record, and its `version` is the one that a new record would have
+      // got.
       if (records.some((record) => record.guard !== undefined && record.version < newest)) await this.compare(request);
       return records;
     });
@@ -375,8 +376,8 @@ export class IdentifiedStore implements Store {
     request: StoreRequest | undefined,
     load: (copy: Mark) => Promise<readonly Found[]>,
   ): Promise<readonly Found[]> {
-    // Check whether the store has lost writes before the load: a load can raise a version above the confirmed one, and
-    // so hide the loss.
+    // Check for lost writes first, and only then load. A load can raise a version above the confirmed one, and so hide
+    // the loss.
     if (this.#isSuspect || !this.#isFresh()) await this.compare(request);
     if (this.#copy === undefined || this.refusal !== undefined) await this.sign(request);
     for (let isAgain = false; ; isAgain = true) {

@@ -48,8 +48,8 @@ export function formatIdentity(record: IdentityRecord): string {
 }
 
 /**
- * Parses the stored state of the identity record. Undefined if the state is missing or damaged. The format is not
- * checked, because later formats keep these members.
+ * Parses the stored state of the identity record. Undefined if the state is missing or damaged. It ignores the version
+ * number in `format`, because later formats keep the fields that are read here.
  */
 export function parseIdentity(state: string | null | undefined): IdentityRecord | undefined {
   try {

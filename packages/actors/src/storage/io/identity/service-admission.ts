@@ -42,9 +42,9 @@ export interface AdmissionContext {
  * Keeps two services that share a database from using the same records, by deciding whether the service of this node
  * may use them.
  *
- * The records belong to the service that has used them last, for as long as the backend lists one of its nodes. An
- * admitted node never asks again, so no other service can make its calls fail. A refused host asks each second, because
- * it has not read the identity of the store yet.
+ * The records belong to the service that has used them last, for as long as the backend lists one of its nodes. Once a
+ * node is admitted, it never checks again, so no other service can make its calls fail. A refused node that hosts a
+ * stored type checks again about every second, because `StoreAgreement` keeps trying to read the identity of the store.
  */
 export class ServiceAdmission {
   isAdmitted = false;
@@ -96,9 +96,10 @@ export class ServiceAdmission {
   }
 
   /**
-   * Records this node's service as the owner, unless another service has the records. A node is listed before it loads
-   * the service record and so raises its version, and reads the listing after that load. So of two services that start
-   * together, one sees the other, or its write fails.
+   * Records this node's service as the owner, unless another service has the records. Two services that start together
+   * must not both succeed. So a node first waits until the backend lists it, then loads the service record, which
+   * raises its version, and then lists the nodes again. One of the two then sees the other, or its write fails with a
+   * version conflict.
    *
    * @returns the service that owns the records now
    */
@@ -142,9 +143,9 @@ export class ServiceAdmission {
   }
 
   /**
-   * Finds out which service uses the store. This does not need the service record, which nodes of older releases do not
-   * write. Each node writes its id into a copy of the store's identity record (it signs), so this is the service of a
-   * listed node whose id is found there.
+   * Finds a listed service that uses the store, even if its nodes are of an older release that writes no service
+   * record. Each node writes its id into a copy of the store's identity record (it signs), so this looks for listed
+   * nodes among those ids. Prefers this node's own service. Undefined if there is none, or no other service is known.
    */
   async #signerIn({ nodes }: TimedListing): Promise<string | undefined> {
     const { node, shared } = this.#context;

@@ -10,8 +10,8 @@ export const serviceRecordOf = (system: string): RecordId => ({ ...originalOf(sy
 export const formatService = (service: string): string => JSON.stringify({ format: FORMAT, service });
 
 /**
- * Parses the name of the owning service from the service record. Undefined if the state is missing or damaged. The
- * format is not checked, because later formats keep this member.
+ * Parses the name of the owning service from the service record. Undefined if the state is missing or damaged. It
+ * ignores the version number in `format`, because later formats keep the field `service`.
  */
 export function parseService(state: string | null | undefined): string | undefined {
   try {
