@@ -1,7 +1,4 @@
-/**
- * The stored state of actors. This file exports all that the layers above it (this is tier 2), such as sharding, may
- * use.
- */
+/** Tier 2: the stored state of actors. This file lists all that the higher tiers, such as sharding, use of it. */
 
 export type { ShardStorage } from "./alarms/alarmed-type.js";
 export { type PackedAlarms, ShardAlarms } from "./alarms/shard-alarms.js";

@@ -36,7 +36,11 @@ export class InstanceLoader {
     return toStoredKey(this.#context.group.type.storage?.keyOf(name) ?? name);
   }
 
-  /** Opens a record for writing, and reports a failure as a failed start. @throws ActorError `STORE_UNAVAILABLE` */
+  /**
+   * Locks the shard and loads a record, so that this node may write it.
+   *
+   * @throws ActorError `STORE_UNAVAILABLE`, which says that the actor cannot start
+   */
   async open(opener: Opener, key: string, shard: number): Promise<OpenRecord> {
     try {
       return await this.#context.records.open(opener, key, shard);
@@ -90,8 +94,9 @@ export class InstanceLoader {
   }
 
   /**
-   * Runs the migrations. If an alarm has caused the start, its attempt is counted first: a migration or a start hook
-   * can end the process as well as `onAlarm` can.
+   * Runs the migrations. If an alarm has caused the start, and a migration or a start hook is going to run, first
+   * stores that the alarm has had another attempt. That code can crash the process just as `onAlarm` can, and the crash
+   * has to count towards the alarm's attempts.
    */
   async #prepare(instance: StoredInstance, actor: object): Promise<void> {
     const { alarms, group, shared } = this.#context;

@@ -56,8 +56,9 @@ export class JobLock implements LockOwner {
   }
 
   /**
-   * Loads the job's record, and so fences the writes of earlier instances. If an entity has that id, the job gets
-   * another id (see `job-collection.ts`).
+   * Loads the job's record, which makes further writes of earlier instances fail. Jobs share their collection with the
+   * entity type `job`. If such an entity has the record `id` already, the job gets another one (see
+   * `job-collection.ts`), so use the returned `id` for writes.
    */
   async claim(id: RecordId, request: StoreRequest): Promise<StoredRecord & { readonly id: RecordId }> {
     this.#place ??= await recordIdFor(this.#queue, id, "job");
@@ -78,7 +79,8 @@ export class JobLock implements LockOwner {
   }
 
   /**
-   * Takes the job's lock, or checks that it is still valid. Resolves when no other node has the job, at that moment.
+   * Takes the job's lock, or checks that it is still valid. When this resolves, no other node may run the job. The lock
+   * can be lost at any time afterwards.
    *
    * @throws Error that says why this node cannot have the lock
    */

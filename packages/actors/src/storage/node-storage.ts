@@ -34,8 +34,9 @@ declare module "../kernel/index.js" {
 export interface NodeAlarms {
   explain(): AlarmsExplanation | undefined;
   /**
-   * Makes the type keep listing its alarms in the store, because it may have missed some. For example, the store has
-   * gone back in time, or a member is down without having left and its last commits may still arrive.
+   * Makes the type ask the store for due alarms for a while even if it expects none, because it may have missed some.
+   * For example, the store has gone back in time, or a member is down without having left and its last commits may
+   * still arrive.
    */
   doubt(): void;
   /**
@@ -89,7 +90,7 @@ export class NodeStorage {
 
   /**
    * For the readiness probe: says why the node cannot use one of its stores, if a person has to act to mend that. An
-   * idle node may know that only at the next call.
+   * idle node may find such a problem only at a later probe, or when an actor is next called.
    */
   static probe(services: ActorServices): string | undefined {
     const storage = services.shared.storageInUse;

@@ -50,7 +50,8 @@ export async function repairSend(
     return { state: isLast ? null : format(state, sections), alarms: changed, isLast };
   });
   if (repaired === undefined) return false;
-  // End the report of the stuck send, unless the send was only made due. It then stays stuck until an attempt succeeds.
+  // Stop reporting the send as stuck, unless the repair has only moved its next attempt to now. Such a send stays stuck
+  // until an attempt succeeds.
   if (repair === "dropSend" || repaired.isRejected) rules.stuck.moved(actor, repaired);
   storage.alarms.repaired(actor, alarms);
   return true;
@@ -65,9 +66,9 @@ function repairPending({ sends }: Sections, { id, now, repair }: Request): Pendi
 }
 
 /**
- * Drops the oldest send of a channel (the queue of sends to one receiver). The later sends keep their numbers, and the
- * receiver goes on after `done`. An empty channel is removed without telling the receiver, which may be gone for good.
- * The receiver's record keeps the number of the last send that it has handled, and that stops late copies.
+ * Drops the oldest send of a channel (the queue of sends to one receiver). It counts as `done`, so that the later sends
+ * keep their numbers. An empty channel is removed without telling the receiver, which may be gone for good. The
+ * receiver's record keeps the number of the last send that it has handled, so it still ignores late duplicates.
  */
 function withoutHead({ done, id, queue }: Channel): Channel | undefined {
   return queue.length > 1 ? { id, done: done + 1, queue: queue.slice(1) } : undefined;

@@ -10,8 +10,8 @@ import { nodeIdOf } from "./tenure-records.js";
  */
 const REVIEW_MS = 200;
 /**
- * How often this node tries to revoke the session lease of a node that is gone. If the lease is still renewed after
- * that, this node leaves it alone.
+ * How many times this node checks whether the session lease of a node that is gone has expired. If the lease is still
+ * being renewed after that, this node leaves it alone.
  */
 const MAX_ATTEMPTS = 5;
 
@@ -29,10 +29,12 @@ export interface AbsentTenuresContext {
 }
 
 /**
- * Lets the tenure (session lease) of an absent node expire while the cluster is still downing that node, and then
- * revokes it. So the next owner of a shard does not wait for the tenure again, even if it has never seen the node.
+ * Shortens the takeover after a crash. While the cluster is still downing a missing (absent) node, this class already
+ * waits for the expiry of that node's tenure (session lease), and revokes it when the node is down. So the next owner
+ * of a shard does not wait for the tenure again, even if it has never seen the node.
  *
- * A tenure is followed from when its node is absent until the node is back, or the record of the tenure is gone.
+ * A tenure is followed until its node is back, or its record is gone. It is left alone if it is still being renewed, or
+ * the node may go on as another cluster.
  */
 export class AbsentTenures {
   readonly #context: AbsentTenuresContext;
@@ -70,7 +72,7 @@ export class AbsentTenures {
       }
       for (const { dueAt } of this.#followed.values()) if (dueAt > now) nextAt = Math.min(nextAt, dueAt);
     } catch {
-      // `StoreQueue` has logged and counted the error.
+      // `StoreQueue` has logged and counted a failed request. Try again later.
       nextAt = now + RENEW_MS;
     }
     this.#isBusy = false;

@@ -12,8 +12,8 @@ export interface EarlyLoad<Found> {
   /** Called when the commit of the shard's lock has been sent. Begins the load, unless it has begun before. */
   readonly onWrite: (write: LockWrite) => void;
   /**
-   * The record that was loaded early. Undefined unless the load has begun beside the very commit that has locked the
-   * shard. The caller then has to load the record as usual.
+   * The record that was loaded early. Undefined if no early load has begun, or the commit of the lock beside which it
+   * began has failed. The caller then has to load the record as usual.
    */
   result(): Promise<Found | undefined>;
 }

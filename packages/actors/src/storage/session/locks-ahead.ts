@@ -1,13 +1,13 @@
 import type { LockOwner } from "./shard-lock.js";
 
 /**
- * How often the actors of a type have to wait for a lock before the type keeps its unused locks. After this number
- * times the number of types, the type also locks its other shards in advance.
+ * How many times the actors of a type have to wait for a lock before the type keeps its unused locks. After this number
+ * multiplied by the number of types, the type also locks its other shards in advance.
  */
 const MISSES = 4;
 /**
- * A widely used type locks its shards in advance earlier than `MISSES` says: when its waits for a lock have reached
- * this `share` of its shards on the node, and number at `least` so many.
+ * Lets a widely used type lock its shards in advance without waiting for `MISSES` times the number of types. It is
+ * enough that its actors have waited for `least` locks, and for this `share` of its shards on the node.
  */
 const WIDELY_USED = { share: 1 / 8, least: 16 };
 

@@ -62,7 +62,8 @@ export const DRIFT = 1.04;
 
 /**
  * The least wait before a node revokes the session lease of a member, or of another node that was seen to renew it, in
- * milliseconds. Such a node is more likely to be busy than dead.
+ * milliseconds. Such a node is more likely to be busy than dead. There is no wait if the member reports that it has
+ * given the lease up.
  */
 export const BUSY_MS = 5_000;
 
@@ -77,12 +78,13 @@ export interface ViewOfSuccessor {
    */
   readonly since: number;
   /**
-   * Whether the lease was read for a shard while its node was no member of this cluster. Such a node is probably dead,
-   * so the wait is shorter.
+   * Whether the lease's node was no member of this cluster when this node needed one of its shards. Such a node is
+   * probably dead, so this node waits only for the expiry of the lease, and not for `BUSY_MS`.
    */
   readonly isForeign: boolean;
   /**
-   * Whether the lease of a node that is no member was renewed since, which shows that the node runs in another cluster.
+   * Whether the lease was renewed between two reads while its node was no member, which shows that the node runs in
+   * another cluster.
    */
   readonly isRival: boolean;
 }

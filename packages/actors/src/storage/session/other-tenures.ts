@@ -259,8 +259,9 @@ export class OtherTenures {
 
   #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
-      // The lease under which the lock was taken is gone from the store. But the holder may not know that, and may rely
-      // on this node's word that it takes no shard during an outage. Wait until that word has run out.
+      // The lease under which the lock was taken is gone from the store. But a holder that cannot reach the store does
+      // not know that, and may still serve reads because this node has promised to take no shard for a moment (see
+      // `Witnesses`). Wait until that promise has run out.
       const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), owner));
       return expiresAt <= this.#now() ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }

@@ -1,9 +1,9 @@
 /**
  * Whether an actor may act on the record that it has loaded.
  *
- * - `valid`: no other node can have loaded the record, so calls may begin and outputs may leave.
- * - `waiting`: the store has not confirmed that in time. Calls and outputs wait.
- * - `lost`: they have waited for too long, and fail.
+ * - `valid`: no other node can have loaded the record, so calls may begin and outputs (results, messages) may leave.
+ * - `waiting`: the renewal of the session lease is late, so that is not certain. Calls and outputs wait.
+ * - `lost`: they have waited for too long, or the lease has ended. They fail.
  */
 export type PermitState = "valid" | "waiting" | "lost";
 
@@ -16,17 +16,17 @@ export interface PermitWaiter {
 }
 
 /**
- * Tells an actor whether it may still act on the record that it has loaded, because no other node can have loaded it
- * since. This one check stands for the right database, the lock of the shard, and the session lease, which the other
- * members can extend in an outage of the store.
+ * Tells an actor whether it may still act on the record that it has loaded, which it may while no other node can have
+ * loaded that record. A valid permit means that the node has the right database, holds the lock of the shard, and has a
+ * valid session lease. In an outage of the store, the other members can extend that lease.
  */
 export interface Permit {
   state(): PermitState;
   /** Why the actor may not act on its record at present, as part of a sentence for an error message. */
   readonly reason: string;
   /**
-   * A cheap check before each call: false if {@link state} is certainly not `lost`, so that the call need not fail.
-   * Unlike `state`, this does not read the clock.
+   * Whether {@link state} may be `lost`. Each call checks this first, and asks for `state` only if it is true, because
+   * `state` reads the clock and so costs more.
    */
   readonly isOverdue: boolean;
   /**

@@ -4,8 +4,9 @@ import { rareWarnings, WARN_EVERY_MS, type WarnRarely } from "../io/rare-warning
 /** After another cluster was seen to use the store, it counts as running for this long, in milliseconds. */
 export const RIVAL_MS = 600_000;
 /**
- * The time between two polls for alarms that this cluster has not stored, in milliseconds: while the store is in use,
- * and while the node is idle. `inUse` is a little less than the interval at which a type asks whether to poll.
+ * The least time between two polls of the store for alarms that another cluster or a person has stored, in
+ * milliseconds. `inUse` applies while the node runs stored actors, or another cluster may exist, and `idle` otherwise.
+ * `inUse` is a little less than the interval at which a type calls `isPollDue`, so that no turn is just missed.
  */
 const POLL_MS = { inUse: 4_900, idle: 3_600_000 };
 
@@ -40,14 +41,15 @@ export class Rivals {
   }
 
   /**
-   * Whether a type should look for alarms that another cluster or a person has stored. The types take turns, and a node
-   * without stored actors hardly looks at all, so that a database can fall asleep.
+   * Whether a type, which has last polled at `askedAt`, should look for alarms that another cluster or a person has
+   * stored. The types take turns. A node without stored actors hardly looks at all, so that a database which suspends
+   * itself while idle can do so.
    */
   isPollDue(askedAt: number, types: number, hasActors: boolean): boolean {
     const now = this.#node.clock.now();
     if (this.mayExist()) this.#sharedAt = now;
-    // Count the store as in use for a type that has not polled since the other cluster ended, so that it polls once
-    // more.
+    // Also use the short interval if the type has not polled since another cluster may last have stored an alarm, so
+    // that it finds that alarm soon.
     const isInUse = hasActors || askedAt < this.#sharedAt + POLL_MS.inUse;
     const everyMs = isInUse ? POLL_MS.inUse * types : POLL_MS.idle;
     if (now < askedAt + everyMs || now < this.#polledAt + POLL_MS.inUse) return false;

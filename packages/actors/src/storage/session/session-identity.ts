@@ -76,8 +76,8 @@ export class SessionIdentity {
   }
 
   /**
-   * Whether each type has found that the cluster uses the database with this identity, and that this node has another.
-   * The node may then accept that database when its store turns into it.
+   * Whether this node has the wrong database for each of its types, and `id` is the identity of the right one. If the
+   * store's address then leads to that database, the node accepts it. Any other change of the database is refused.
    */
   awaits(id: Parameters<StoreAgreement["awaits"]>[0]): boolean {
     return [...this.#agreements.values()].every((agreement) => agreement.awaits(id));
@@ -88,8 +88,9 @@ export class SessionIdentity {
   }
 
   /**
-   * Checks that the store is still the same database, on an idle node, which makes no requests that would show a
-   * change. Does so only for the database of a backend, which is awake anyway. Other databases may fall asleep.
+   * Makes an idle node check that its store is still the same database, because such a node makes no requests that
+   * would show a change. Does so only for the database of a backend, which is in use anyway. The check would keep
+   * another database from suspending itself while idle.
    */
   verifyIfIdle(): void {
     const { hasAccessRecord, requests, tenure } = this.#context;

@@ -9,20 +9,20 @@ import type { StorageHost } from "./vitals.js";
  */
 const WAIT_MS = 4_000;
 /**
- * The time between two requests to another cluster for the same shard, in milliseconds. If that cluster keeps the
- * shard, actors fail for this long without a new attempt.
+ * The least time before this node asks another cluster for the same shard again, in milliseconds. If this cluster has
+ * no right to the shard (see `ShardLock.contest`), new actors of the shard fail at once for this long.
  */
 const ASK_EVERY_MS = 1_000;
 /** How long the actors of a shard may take to stop when another cluster has asked for the shard, in milliseconds. */
 const VACATE_MS = 5_000;
 /**
- * How long this node does not lock a shard that it has given up, so that the other cluster can take it. In
- * milliseconds.
+ * After this node has given a shard up for another cluster, it does not lock the shard for this long, so that the other
+ * cluster can take it. In milliseconds.
  */
 const ABSTAIN_MS = 3_000;
 /**
  * The lock of a shard without actors is given back after one to two times this duration, in milliseconds. A type that
- * often waits for locks keeps them (`LocksAhead`).
+ * often waits for locks keeps them (`LocksAhead`), unless another cluster may be using the store.
  */
 export const UNUSED_MS = 30_000;
 
@@ -37,8 +37,8 @@ export interface LockOwner {
    */
   readonly name: string;
   /**
-   * What waits for the lock of a shard: a call, a singleton or a job that starts by itself, or only alarms. That
-   * decides whether this node asks another cluster for the shard.
+   * Says why this node wants the lock of a shard: for a `call`, for the `start` of a singleton or a job, or only for an
+   * `alarm`. That decides whether this node asks another cluster for the shard.
    */
   demand(shard: number): "call" | "start" | "alarm";
   /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
@@ -51,7 +51,7 @@ export interface LockOwner {
   /**
    * Stops the actors of a shard, so that another cluster can have it.
    *
-   * @param isUrgent whether their time to stop is over
+   * @param isUrgent whether the actors have had `VACATE_MS` to stop, and now have to be given up without waiting
    */
   vacate(shard: number, isUrgent: boolean): void;
   /**
@@ -154,7 +154,10 @@ export class ShardLock {
    * while the lock is not held, or is being given back.
    */
   #term: Term | undefined;
-  /** Whether the lock's record in the store may still name this node, so that a release has to remove it. */
+  /**
+   * Whether a release has to remove the lock's record from the store: the record may name this node, or may be an empty
+   * one that this node has created by loading a missing lock.
+   */
   #mayBeStored = false;
   /** The version of the lock's record, if this node has written it last. A release then needs no load. */
   #version: number | undefined;
@@ -165,8 +168,8 @@ export class ShardLock {
   #isAhead = false;
   /**
    * @internal
-   * Set if this node has allowed a member to take the lock without a release: until when this node leaves the lock's
-   * record alone, so that it does not fence the member's commit.
+   * Set if this node has allowed a member to overwrite the lock without waiting for its release (see {@link cede}).
+   * This node leaves the lock's record alone until that time, because touching it would make the member's commit fail.
    */
   cededUntil: number | undefined;
   /** When this node last asked another cluster to give up the shard. It limits how often the node asks. */
@@ -203,7 +206,11 @@ export class ShardLock {
     return this.#owner;
   }
 
-  /** @internal Whether this object holds nothing that a new `ShardLock` would lack, so that the node may forget it. */
+  /**
+   * @internal
+   * Whether the node may drop this object from memory: the lock is free and unused, and there is no recent dispute with
+   * another cluster to remember.
+   */
   get isBlank(): boolean {
     const isRefusing = this.#clock.now() < (this.#refusal?.until ?? -Infinity);
     return this.phase === "free" && this.#users === 0 && !this.#mayBeStored && !isRefusing && !this.wasAskedFor;
@@ -229,8 +236,8 @@ export class ShardLock {
   }
 
   /**
-   * Whether this node has lately asked another cluster for the shard. If it then gets the lock, it marks the lock as
-   * taken, so that equal clusters do not pass the shard back and forth.
+   * Whether this node has lately asked another cluster for the shard. If it then gets the lock, it stores `isTaken` in
+   * the lock, so that clusters of the same size do not pass the shard back and forth.
    */
   get wasAskedFor(): boolean {
     return this.#clock.now() - this.#askedAt < UNUSED_MS;
@@ -242,7 +249,8 @@ export class ShardLock {
    * another cluster.
    *
    * @param owner may be another object than before, if the type was hosted again
-   * @param isFrom limits the holders from which the lock is taken, until a user without such a limit enters
+   * @param isFrom for a takeover from a node that is down: the wait fails unless the lock names a holder that this
+   *   accepts. A later `enter` without `isFrom` lifts that condition
    */
   enter(owner: LockOwner, isFrom?: (holder: Holder) => boolean): Term | Promise<Term> {
     const now = this.#clock.now();
@@ -250,8 +258,8 @@ export class ShardLock {
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
-    // Check that the lease under which the lock was taken has not ended. After a restore of the database, for example,
-    // it ends before the locks are told.
+    // Check `isOver`, too, because a term of the session lease can end before `termEnded` is called here, as after a
+    // restore of the database.
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0, onWrite: [] };
@@ -301,7 +309,8 @@ export class ShardLock {
    */
   cede(until: number): boolean {
     if (this.phase !== "releasing") return false;
-    // Forget the version of the lock's record, because the member's fencing load has changed it.
+    // Forget the version of the lock's record. The member has loaded the record before it asked, and a load changes the
+    // version.
     this.#term = this.#version = undefined;
     this.cededUntil ??= until;
     return true;
@@ -353,7 +362,10 @@ export class ShardLock {
     return version;
   }
 
-  /** Called when a commit that names this node in the lock is sent. From now on, a release has to remove the record. */
+  /**
+   * Called just before this node writes itself into the lock's record. The write may be applied even if its request
+   * fails, so from now on a release has to remove the record.
+   */
   writing(): void {
     this.cededUntil = undefined;
     this.#mayBeStored = true;
@@ -368,8 +380,9 @@ export class ShardLock {
   }
 
   /**
-   * Called when the lock's record no longer names this node. If another cluster has asked for the shard, that cluster
-   * now gets `ABSTAIN_MS` to take it.
+   * Called when this node need not remove the lock's record any more: the record is gone, names another node, or is
+   * void because the term of the session lease has ended. If another cluster has asked for the shard, that cluster now
+   * gets `ABSTAIN_MS` to take it.
    */
   released(): void {
     this.#mayBeStored = false;
@@ -396,12 +409,13 @@ export class ShardLock {
   }
 
   /**
-   * Decides whether to ask another cluster for the shard, and fails the waiting actors if that cluster keeps it. The
-   * larger cluster gets a shard. Between equal clusters, a shard changes sides only once, and only for a call. An alarm
-   * is no reason to ask, because the holder fires it.
+   * Decides whether to ask another cluster, which holds the lock, for the shard. Fails the waiting actors if that
+   * cluster keeps it. The larger cluster gets a shard. Between equal clusters, a shard changes sides only once, and
+   * only for a call. An alarm is no reason to ask, because the holder fires it.
    *
    * @param lead the number of members by which this cluster is larger
    * @param isTaken whether the shard has changed sides already
+   * @returns whether to ask now
    */
   contest(holder: string, lead: number, isTaken: boolean): boolean {
     if (this.#pending === undefined) return false;

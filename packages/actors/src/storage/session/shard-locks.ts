@@ -25,18 +25,19 @@ import type { Term } from "./term.js";
 /** The backoff between two attempts for the lock of a shard: the first and the longest pause, in milliseconds. */
 const AGAIN_MS = { first: 10, most: 250 };
 /**
- * How far timeouts can shrink the number of shard locks in one request, so that a slow store can finish it. Each
- * attempt raises the limit by this much again.
+ * After a timeout, a request may carry fewer shard locks, so that a slow store can finish it. That limit does not fall
+ * below this number, and each attempt raises it by this number again.
  */
 const LEAST_AT_ONCE = 64;
 /**
- * The most attempts to acquire shard locks that are in flight at a time. It is low, because a store may have only a few
- * connections for both the locks and the renewals of the session lease.
+ * The most attempts in flight for the shard locks that actors wait for. Each other lane has one at a time. It is low,
+ * because a store may have only a few connections for both the locks and the renewals of the session lease.
  */
 const OVERLAPPING = 2;
 /**
- * Paces the locking of shards in advance. One attempt has room for `least` to `most` locks, depending on the latency.
- * The pause between two attempts is `pauseMs` for each type, which spreads the work of many types.
+ * Paces the locking of shards before actors need them. One attempt takes one lock for each millisecond of the store's
+ * latency, within `least` and `most`. Two attempts are at least `pauseMs` times the number of types apart, which
+ * spreads the work of many types.
  */
 const AHEAD = { least: 128, most: 512, pauseMs: 5 };
 
@@ -52,8 +53,9 @@ export interface ShardLocksContext {
   readonly mayHaveRival: () => boolean;
   /**
    * @internal
-   * Whether this node is leaving, and can rely on all next owners to ask for the locks that they need before it has
-   * left. The node then need not remove the other locks one by one.
+   * Whether this node is leaving, and may skip the release of single locks, because the end of its session lease frees
+   * them all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster
+   * may exist, or a member is of a release that cannot ask.
    */
   readonly isLeaving: () => boolean;
   /**
@@ -76,7 +78,7 @@ export interface InheritedLock {
 }
 
 /**
- * Acquires and releases the locks of shards for one node in one store. The node may load a record only while it holds
+ * Acquires and releases the locks of shards for one node in one store. The node may use a record only while it holds
  * the lock of the record's shard, and `one-writer.ts` says when it may take a lock.
  *
  * The locks that need the same kind of request (a `Lane`) share their requests, and wait for no other lane.
@@ -91,7 +93,10 @@ export class ShardLocks {
   readonly #locks = new Map<string, ShardLock>();
   /** For each lock that needs a request, when its record has to be read or written. */
   readonly #dueAt = new Map<ShardLock, number>();
-  /** The locks that a member has asked for. That member may be waiting until their records are removed. */
+  /**
+   * The locks that a member has asked for. Even a node that leaves removes their records one by one, because that
+   * member may be waiting for the removal.
+   */
   readonly #asked = new WeakSet<ShardLock>();
   /**
    * The types, singletons and jobs that have stopped on this node. A periodic cleanup drops their locks from memory.
@@ -125,9 +130,10 @@ export class ShardLocks {
   }
 
   /**
-   * Locks a shard for an actor that is going to load. Unless this rejects, the shard stays locked until {@link leave}.
+   * Locks a shard for an actor that is going to load. Unless this rejects, the node keeps the lock until {@link leave},
+   * or until the returned term ends.
    *
-   * @param onWrite may be called when the commit of the lock has been sent
+   * @param onWrite may be called when the commit of the lock has been sent, so that the load can begin early
    * @returns the period (term) of the session lease under which the shard is locked. Its renewal may be late
    */
   async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
@@ -222,8 +228,8 @@ export class ShardLocks {
       if (lock === undefined) return false;
       this.#asked.add(lock);
       this.#due(lock, until);
-      // Hand over no lock that this node is acquiring. The attempt may have written the lock before the member loaded
-      // it, and this node would then count the lock as held.
+      // Hand over no lock that this node is just acquiring. Its commit may have been applied before the member loaded
+      // the lock. The confirmation would then arrive after the handover, and both nodes would count the lock as held.
       return !this.#busy.get(lock)?.startsWith("acquire") && lock.cede(until);
     });
   }
@@ -243,8 +249,8 @@ export class ShardLocks {
   }
 
   /**
-   * Resolves when each lock that is due for a request has had one attempt. A node that leaves uses this to wait for its
-   * releases.
+   * Waits for the requests in progress, then begins those that are due, and waits for them, too. A node that leaves
+   * uses this to wait for its releases.
    */
   async settled(): Promise<void> {
     await Promise.all(this.#attempts.values());
@@ -296,7 +302,8 @@ export class ShardLocks {
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
     // A node that leaves need not remove its locks one by one, because the end of its session lease frees them all with
-    // one write. If the locks are few, they are removed along with the lease, which saves their next owners a read.
+    // one write. If the locks fit in one request, it still removes them once no actor runs, which saves their next
+    // owners a read of the lease.
     const hasMany = this.#locks.size > BATCH_ENTRIES;
     const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
@@ -306,8 +313,8 @@ export class ShardLocks {
       } else if (at > now) this.#timer.ringBy(at);
       else if (!this.#busy.has(lock)) due.push(lock);
     }
-    // If no further request for the locks that actors wait for may begin now, add those locks to a request that locks
-    // shards in advance. Their own request would begin later.
+    // If the lane `acquire` has no room for another request, and a request to lock shards in advance is about to begin,
+    // add the locks that actors wait for to that request. They get their result sooner that way.
     const joinsAhead =
       this.#windowOf("acquire").requests >= OVERLAPPING &&
       this.#windowOf("acquire ahead").requests === 0 &&
@@ -321,8 +328,8 @@ export class ShardLocks {
 
   #fillAhead(now: number): void {
     if (now >= this.#aheadAt) {
-      // Lock more shards in one attempt the higher the latency is. On a distant store, a further attempt takes longer
-      // than many more rows do.
+      // Lock more shards in one attempt the higher the latency is. With a distant store, a larger request costs less
+      // time than another round trip.
       const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
       this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
       this.#aheadAt = now + AHEAD.pauseMs * this.#context.types();
@@ -376,8 +383,8 @@ export class ShardLocks {
       if (isTimeout(error)) this.#atOnce = Math.max(this.#atOnce >> 2, LEAST_AT_ONCE);
       others.forget();
       this.#ahead.reset();
-      // Also fail the locks that wait for the next request of the same kind. Otherwise the timeouts of a stalled store
-      // would add up.
+      // Also fail the actors whose locks are queued for the next request of the same kind. If the store has stalled,
+      // they would otherwise wait for this timeout, and then for their own.
       const behind = [...this.#dueAt.keys()].filter((lock) => lock.lane === lane);
       for (const lock of [...locks, ...behind]) lock.fail(error);
     }
@@ -395,9 +402,9 @@ export class ShardLocks {
       else {
         const againAt = now + spread * Math.max(delayMs, now - begunAt);
         const expiresAt = expiries.get(lock) ?? Infinity;
-        // Try again when the holder's session lease expires, at the latest. If the lease had expired already, another
-        // node has got in the way of this node's revocation, and has usually removed the lease itself. So try again
-        // soon.
+        // Try again when the holder's session lease expires, at the latest. If the lease had expired before this
+        // attempt, this node has failed to revoke it, usually because another node was revoking it at the same time.
+        // The lock is probably free then, so try again soon.
         this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
       }
     }
@@ -436,9 +443,9 @@ export class ShardLocks {
   }
 
   /**
-   * Finds the locks that this node has handed over and that a member has taken since, counts them as released, and
-   * returns the others. Only peeks: a normal load changes the lock's version, and would fail the first writes of the
-   * member's new keys.
+   * Spares the release of the locks that this node has handed over and that no longer name it: counts them as released,
+   * and returns the other locks. Only peeks, because a normal load changes the lock's version. The new holder checks
+   * that version when it creates a record (see `StoreSession.lockIdOf`), so those writes would fail.
    */
   async #withoutTaken(locks: readonly ShardLock[]): Promise<readonly ShardLock[]> {
     const { records, tenure } = this.#context;
@@ -525,8 +532,8 @@ export class ShardLocks {
     for (const lock of taken.keys()) lock.writing();
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
     const writing = this.#context.records.commit([...taken.values()]);
-    // Let actors load beside this commit only if no other cluster may exist. Another cluster may win the lock, and an
-    // early load would then fence that cluster's actor.
+    // Let actors load their records while this commit is in flight, but only if no other cluster may exist. Another
+    // cluster may win the lock, and the load would then make the next write of that cluster's actor fail.
     if (term.isTrusted() && !this.#context.mayHaveRival()) {
       const results = writing.catch((): boolean[] => []);
       for (const [at, [lock, { version }]] of [...taken].entries())

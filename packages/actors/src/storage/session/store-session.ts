@@ -189,8 +189,8 @@ export class StoreSession {
   }
 
   /**
-   * Watches the session leases of all missing nodes, so that their shards can be taken over sooner. Waiting for the
-   * event `unreachable` is not enough, because such a node can go down without it.
+   * Watches the session leases of all missing nodes, so that their shards can be taken over sooner. `NodeStorage` also
+   * has a member watched when it becomes `unreachable`, but a missing node can go down without that event.
    */
   #watchAbsent(): void {
     for (const nodeId of this.#node.guard?.().absent?.() ?? []) this.follow(nodeId);
@@ -311,12 +311,19 @@ export class StoreSession {
     return this.#shards.idOf(keyOf(owner, shard));
   }
 
-  /** @internal Ends one use of a shard's lock, once the writer of the record can send nothing any more. */
+  /**
+   * @internal
+   * Ends the use of a shard's lock that {@link open} or {@link enter} has begun. Call it only when the actor or job can
+   * send nothing any more, because another node may then get the lock.
+   */
   close(owner: LockOwner, shard: number): void {
     this.holds.leave(owner, shard);
   }
 
-  /** @internal Unlocks a shard as soon as its records are closed. */
+  /**
+   * @internal
+   * Unlocks a shard that this node no longer runs, as soon as each use of its lock has ended with {@link close}.
+   */
   release(owner: LockOwner, shard: number): void {
     this.holds.release(owner, shard);
   }
@@ -373,8 +380,8 @@ export class StoreSession {
 
   /**
    * @internal
-   * Whether the store does not respond to this node, and the node has not left the keys of this type, singleton or job
-   * to hosts that can use it. Moving its shards would probably not help then.
+   * Whether the store is unavailable to this node, and the node has not left the keys of this type, singleton or job to
+   * other hosts. The other hosts then probably lack the store, too, so moving the shards would not help.
    */
   isUnavailableFor(owner: LockOwner): boolean {
     return this.tenure.isUnavailable && !this.aside.has(owner) && !this.#identity.of(owner)?.isAside;

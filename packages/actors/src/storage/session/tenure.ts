@@ -9,8 +9,9 @@ import type { EndedTerm, Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
 /**
- * The pause before a failed renewal of the session lease is first repeated, and the least pause before a renewal that
- * actors wait for. In milliseconds. A renewal that was fenced, or confirmed too late, can be repeated sooner.
+ * How soon the session lease is renewed again after a first failure, or while actors wait for the lease. In
+ * milliseconds from the start of the last attempt. A renewal that was fenced, or confirmed too late, can be repeated
+ * sooner.
  */
 const RETRY_MS = 20;
 /**
@@ -19,8 +20,8 @@ const RETRY_MS = 20;
  */
 const MAX_CONFLICTS = 10;
 /**
- * A timer that fires this late shows that the process has stood still, in milliseconds. A renewal that is late for that
- * reason does not show at once that the store is unavailable.
+ * A timer that fires this late, in milliseconds, shows that the process has stood still. A late renewal is then not
+ * blamed on the store at once.
  */
 const STALL_MS = 200;
 
@@ -56,7 +57,7 @@ export interface TenureContext {
  * has not begun fails with `STORE_UNAVAILABLE`, and a call whose method has run fails with `NOT_CONFIRMED`. A node that
  * can renew its tenure keeps its keys, even if its other requests fail.
  *
- * When a crashed node is down, the other hosts remove its record.
+ * When a crashed node is down, the other hosts normally remove its record (`AbsentTenures`).
  */
 export class Tenure {
   term: Term | undefined;
@@ -67,8 +68,8 @@ export class Tenure {
   isUnavailable = false;
   /**
    * @internal
-   * When the store last became unavailable. A member that has joined about then or later may be this node's
-   * replacement.
+   * When the store last became unavailable to this node. A member that has joined about then or later may have been
+   * started to replace this node, and may get its keys even before it is ready. See `Witnesses`.
    */
   lostAt = -Infinity;
   /**
@@ -113,8 +114,8 @@ export class Tenure {
   #awaited: PromiseWithResolvers<Term> | undefined;
   #neededUntil = -Infinity;
   /**
-   * Whether the latest request for the lease has been late once already. A late request makes the store count as
-   * unavailable. A pause of the process excuses that, but only the first time.
+   * Whether the latest request for the lease has missed its deadline. That normally makes the store count as
+   * unavailable. If the process was paused, the request gets a second deadline, but no third.
    */
   #hasPaused = false;
   #isStopped = false;
@@ -125,8 +126,8 @@ export class Tenure {
     this.#next = new DeadlineTimer(clock, () => this.#proceed());
     const pauses = new PauseDetector(STALL_MS);
     this.#late = new DeadlineTimer(clock, (now, dueAt) => {
-      // Excuse one pause of the process. After one pause, the response may be waiting to be read. After two, this node
-      // is too busy for the store.
+      // If the process was paused, wait once more, because the response may have arrived and not been read yet. If the
+      // second deadline passes too, count the store as unavailable, even if this node is just too busy to use it.
       const isExcused = pauses.check(now, dueAt) > 0 && !this.#hasPaused;
       this.#hasPaused = true;
       if (isExcused) this.#late.ringAt(now + this.#trustMs);
@@ -258,7 +259,8 @@ export class Tenure {
       this.#awaited = undefined;
       return RENEW_MS;
     } catch (error) {
-      // `StoreQueue` has logged and counted the error.
+      // `StoreQueue` has logged and counted a failed request. An unreadable lease record ends up here, too, and is not
+      // logged: only the actors that wait for the lease get that error.
       this.#reject(error);
       this.worksSince = Infinity;
       if (++this.#failures === 1) return RETRY_MS;
@@ -298,8 +300,8 @@ export class Tenure {
     const { clock, self } = node;
     const [number, trustMs, sentAt] = [this.term?.number ?? version, this.#trustMs, clock.now()];
     const state = records.format({ node: `${self}`, term: number, beat: ++this.#beat, trustMs, side: this.side });
-    // Shorten the validity of the lease before sending, if necessary: other nodes go by the new `trustMs`, which may be
-    // shorter than the last one.
+    // If this renewal has a shorter `trustMs` than the last one, stop acting earlier, and do so before sending it.
+    // Other nodes wait only for the stored `trustMs`, and the write may be applied without a confirmation.
     this.term?.trustAtMostUntil(trustedUntil(sentAt, trustMs));
     this.#version = undefined;
     const [isWritten] = await this.#watched(records.commit([{ key, version, state }]));

@@ -34,8 +34,8 @@ export class Term {
   }
 
   /**
-   * Whether calls and their results should fail instead of waiting any longer for a renewal of the session lease. Only
-   * meaningful while {@link isTrusted} is false.
+   * Whether calls and their results should fail instead of waiting for a renewal of the session lease: they have waited
+   * for too long, or the term has ended. Only meaningful while {@link isTrusted} is false.
    */
   get isOverdue(): boolean {
     return this.#phase !== "current";

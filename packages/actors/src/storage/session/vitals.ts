@@ -20,8 +20,9 @@ export interface Vitals {
    */
   readonly isTooSlow: boolean;
   /**
-   * For how long since the last report this node has lacked the store through its own fault: other hosts reached it, or
-   * the event loop was blocked. In milliseconds. If this adds up, the node gives its keys away.
+   * For how long since the last report the store was unavailable through this node's own fault, in milliseconds: other
+   * hosts reached the store meanwhile, or this node's event loop was blocked. If these times add up to a limit, and
+   * another host can take the keys, the node gives them away.
    */
   readonly lackedMs: number;
   /**
@@ -30,8 +31,9 @@ export interface Vitals {
    */
   readonly worksSince: number;
   /**
-   * When a member last gave up its keys for a blocked event loop, while this node's loop was free. The blocking work
-   * may have come here with the keys, and should not be passed on again.
+   * When a member last gave up its keys because its event loop was blocked, while this node's loop was free. The
+   * blocking work may have come here with the keys. So for a while this node keeps its keys even if its own loop is
+   * blocked, instead of passing that work on.
    */
   readonly inheritedAt: number;
   readonly relief: Relief;

@@ -27,15 +27,15 @@ const FRESH_MS = 2_000;
  */
 const WATCH_EVERY_MS = 4_000;
 /**
- * Tells a crashed member from one that was cut off, during an outage of the store. A crashed member is down within this
- * time of its last response, in milliseconds. A member that is downed later may still be running, and may have taken
- * shards.
+ * In an outage of the store, a member that is downed is assumed to have crashed if it has said within this time that it
+ * takes no shard. In milliseconds. After a longer silence, the member may just be cut off, and may have reached the
+ * store and taken this node's shards. `#mayHaveTaken` has the further conditions.
  */
 const LAST_WORD_MS = 5_000;
 /**
- * How long an idle node may take to notice that it has lost its store, in milliseconds. A member that has joined up to
- * this long before the node noticed still counts as its replacement, and may get its keys. An idle node notices with
- * the first call of a new member.
+ * How long an idle node is assumed to have lacked its store before it notices, in milliseconds. It often notices only
+ * when a new member calls it. So a member that has joined up to this long before still counts as the node's
+ * replacement, and may get its keys.
  */
 const FIRST_CALL_MS = 60_000;
 /**
@@ -46,7 +46,8 @@ const MAX_OPEN = 8;
 
 /**
  * What a member says of the store of one type, singleton or job: it `works` and the member could take keys, it is
- * `unavailable`, or neither is certain. A member omits the types that it does not host.
+ * `unavailable`, or neither is certain. A type that the member omits, as when it does not host the type, counts as
+ * `unavailable`: the member promises to take none of its shards for a moment.
  */
 type Reach = "works" | "unavailable" | "unknown";
 
@@ -145,8 +146,9 @@ export class Witnesses {
    */
   #lostAt = -Infinity;
   /**
-   * For how long the event loop has been blocked in all, as far as that has delayed ticks. This time does not age the
-   * responses of members, because a busy process has only one tick after each block.
+   * For how long this node's event loop has been blocked in all, in milliseconds, as measured by the delays of `#tick`.
+   * This time is left out of the age of the members' responses. Otherwise a node that gets only one tick after each
+   * block would find all responses too old to decide whether to give its keys away.
    */
   #blockedSumMs = 0;
   #inheritedAt = -Infinity;
@@ -221,8 +223,8 @@ export class Witnesses {
     const { guard, hasLeft } = this.#services.node;
     const { keepsOneSide = false, mayHaveRival = true, rivalUntil = Infinity } = guard?.() ?? {};
     if (hasLeft(nodeId) || (keepsOneSide && rivalUntil < this.#now())) return false;
-    // Count the member as dead only if it has lately said that it lacks the store, too. A firewall can make a member
-    // look dead, but hardly a member that has just been without the store.
+    // Assume that the member has crashed, and so has taken nothing, only if it has lately said that it lacks the store,
+    // too. A firewall can make a running member look dead, but that member has hardly just been without the store.
     const vouchedAt = Math.max(...(this.#witnesses.get(nodeId)?.vouchedAt.values() ?? []));
     return mayHaveRival || vouchedAt < this.#now() - LAST_WORD_MS;
   }
@@ -309,15 +311,17 @@ export class Witnesses {
     for (const session of this.#sessions()) {
       if (message.mayHaveRival || ![...session.tenants].every(isPromised)) continue;
       witness.vouchedAt.set(session, at);
-      // Extend the session lease from the members' responses now only if it has run out, because that takes time in a
-      // large cluster. For a valid lease, the next tick is early enough.
+      // The member has promised to take no shard, which may let this node serve reads for longer. Check now whether all
+      // members have promised only if the lease has run out, because that takes time in a large cluster. While the
+      // lease is valid, the next tick is early enough.
       if (session.tenure.term?.isTrusted() === false) this.#extendTrust(session);
     }
     // If the event loop is blocked nearly all the time, decide at once whether to give up the keys. Waiting for the
     // next tick would cost another block.
     if (this.#loop() === "starved") for (const session of this.#sessions()) this.#examine(session, 0, 0);
-    // If a block has delayed this response, ask the member again at once. The tick after the block has sent no
-    // question, because this one was still open, and the next tick may follow another block.
+    // If this node's event loop was blocked while it waited for this response, ask the member again at once whether it
+    // could take the keys, because the node gives them away only on a recent response. The tick after the block has
+    // skipped the member, whose question was still open, and the next tick may come only after another block.
     if (witness.wasLate && this.#loop() !== "free") this.#ask(from, tenants, this.#blockedSumMs - blockedSumMs);
   }
 
@@ -332,8 +336,9 @@ export class Witnesses {
       // gives its keys up.
       if (works) session.watch(to, WATCH_EVERY_MS);
       for (const owner of [...tenants].filter((each) => asked.has(each.name) && !session.isRefused(each))) {
-        // Keep renewing this node's lease until the next question, so that it then knows whether the store works. A
-        // busy node reads this response after its next block, and asks again after the block that follows.
+        // Test this node's store by renewing its lease, so that the next response can say whether the store works. Keep
+        // that up for longer if the event loop of the asking node is blocked: that node reads this response only after
+        // its next block, and may ask again only after the block that follows.
         tenure.probe(Math.min(2 * RENEW_MS + 3 * blockedMs, TRUST_MS.most));
         const canTake = works && !aside.has(owner) && this.#loop() === "free";
         if (!tenure.isUnavailable) reach.push([owner.name, canTake ? "works" : "unknown"]);
@@ -400,8 +405,9 @@ export class Witnesses {
   }
 
   /**
-   * Gives up the keys of this node because its event loop is blocked nearly all the time, and frees all its locks with
-   * one message to each member. Each step that waited for a timer or the store would cost another block.
+   * Gives up the keys of this node because its event loop is blocked nearly all the time. Frees all its locks with one
+   * message to each member, and not through the store: in such a loop, each wait for a timer or for the store lasts
+   * until the end of another block.
    */
   #resign(session: StoreSession, owners: readonly LockOwner[]): void {
     const details = { store: session.requests.name, types: owners.map(({ name }) => name) };
@@ -418,8 +424,9 @@ export class Witnesses {
       isCalm: this.#isCalm(),
       isStarved: this.#loop() === "starved",
       isTooSlow: owner.isBusy !== true && (isSlow || takers.every(({ wasLate }) => wasLate)),
-      // Count the blocks of this node as time without the store even before any member has responded. A node can be too
-      // busy to finish any request within its timeout, and its blocks are its own fault.
+      // Time without the store is a reason to give keys away if another host reaches the store. Count the time in which
+      // this node's event loop was blocked even before a host has said so, because the blocks themselves can make every
+      // request time out.
       lackedMs: isUnavailable ? blockedMs + (takers.length > 0 ? sinceMs : 0) : 0,
       worksSince,
       inheritedAt: this.#inheritedAt,

@@ -59,12 +59,12 @@ export class Preparation {
    */
   identified(now: number, isAlone: boolean): void {
     const isSlow = now >= this.#begunAt + SLOW_MS;
-    // Do not end the preparation of a node that seems to be alone with a slow database. That also delays the join, so
-    // the other hosts may still be unknown.
+    // If the node seems to be alone and its database is slow, do not call `end`, so that `needed` can still begin a
+    // preparation. A slow database also delays the join, so there may be hosts that this node does not know yet.
     if (this.#phase === "tenure" || (this.#phase === "unneeded" && isSlow && isAlone)) return;
     if (this.#phase === "identity" && isSlow) {
       this.#phase = "tenure";
-      // `StoreQueue` has logged and counted the error.
+      // The warm-up only saves time, so end the preparation even if it fails.
       detached(this.#context.warmUp).then(this.end, this.end);
     } else this.end();
   }

@@ -31,9 +31,9 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly requests: StoreQueue;
   readonly proofs: StoreProofs;
   /**
-   * The key of this node's session lease in the store. It goes into the name (tag) under which the node gossips its
-   * database. Unlike the node's id, it tells the store objects of this node apart, of which one can be a copy of
-   * another.
+   * The key of this node's session lease in the store. It makes the name (`Tag`) unique under which the node first
+   * gossips its database. The node's id would not do: the node can have two store objects, of which one is a copy of
+   * the other.
    */
   readonly tenure: string;
   readonly owner: string;
@@ -68,7 +68,7 @@ export interface StoreAgreementContext extends PreparationContext {
  *
  * The right database is the one that the cluster already uses. If all hosts have only just started, they choose the
  * database whose identity was written first. If the last host with the right database leaves, calls fail with
- * `STORE_UNAVAILABLE`.
+ * `STORE_UNAVAILABLE`. Only hosts that use their backend's database choose again then (see `#choose`).
  *
  * With the store of a backend, each readiness probe makes an idle node check its database, and the next probe has the
  * result. With another store, an idle node notices a change at its next call, or when a new host starts.
@@ -91,8 +91,8 @@ export class StoreAgreement {
   readonly #unwatch: () => void;
   #own: Tag | undefined;
   /**
-   * The tag of the database that the cluster uses for the type. Once an actor has loaded on any host, the choice stays
-   * until the hosts of that database find it replaced.
+   * The tag of the database that the cluster uses for the type. Once an actor has loaded on any host, the choice
+   * normally stays. `#choose` has the exceptions: a database that was replaced, and the store of a backend.
    */
   #expected: Tag | undefined;
   #isSettled = false;
@@ -140,8 +140,8 @@ export class StoreAgreement {
   }
 
   /**
-   * Asks for the choice of the database to become final, because an actor of this node is about to load. All types of
-   * the store are asked together, so that they settle with one message.
+   * Makes the hosts' choice of the database final as soon as possible, because an actor of this node is about to load.
+   * Until then, a host that starts with an older database can still change the choice.
    */
   want(): void {
     if (this.#wantedAt < Infinity) return;
@@ -236,8 +236,8 @@ export class StoreAgreement {
   }
 
   /**
-   * Gossips that the database has changed under this node, and fails the waiting loads. The node's memory does not fit
-   * the new database, so only new processes use that database.
+   * Handles a store whose address now leads to another database than before, or to an empty one: tells the other hosts,
+   * and fails the waiting loads. This node's memory does not fit the new database, so only a new process can use it.
    */
   #withdraw(tag: Tag, others: readonly Offer[], refusal: Error): void {
     const { replacedBy } = this.#context.requests.store;
@@ -265,7 +265,8 @@ export class StoreAgreement {
       this.#nextAttemptAt = isDone ? now : now + everyMs;
       this.reviewSoon();
     };
-    // `StoreQueue` has logged and counted the error.
+    // Ignore the error, because the next review tries again. `StoreQueue` has logged a failed request to the store. A
+    // host that has not responded to a proof is not logged.
     detached(attempt).then(
       () => end(false),
       () => end(true),

@@ -1,20 +1,23 @@
 import { hashText } from "@rollcall/membership/internal";
 
 /**
- * The name under which hosts gossip a database: the identity of the store, a dot, and a suffix. Hosts with the same
- * suffix have seen each other's writes, which tells a database from its copies.
+ * The name under which hosts gossip a database: the identity of the store, a dot, and a suffix. The suffix tells a
+ * database from its copies, which have the same identity. Each host begins with a suffix of its own, and adopts that of
+ * another host once that host has seen its write (`StoreProofs`).
  */
 export type Tag = string;
 
 /**
- * What a host gossips about its store for one type, so that all hosts can choose the same database.
+ * What a host gossips about its store for one type, so that all hosts can choose the same database. The hosts have
+ * *settled* on a database when the choice is final, because one of them has wanted to load an actor.
  *
  * - `asking`: it cannot name its database yet.
  * - `offered`: it has the database `tag`, and has not settled on it yet.
  * - `used`: it has the database `tag`, and the hosts have settled on it.
  * - `differs`: it has another database than the hosts that have made an offer.
- * - `refused`: it cannot use the database of the cluster. That keeps the tag alive after its last user has left. With
- *   `replacedBy`, the host has had that database, and now finds a store of this identity in its place.
+ * - `refused`: it cannot use `tag`, the database of the cluster. It names the tag so that the choice is remembered
+ *   after the last host with that database has left. With `replacedBy`, the host has had that database, and now finds a
+ *   store of this identity in its place.
  */
 export type Offer =
   | { readonly kind: "asking" | "differs" }
@@ -48,9 +51,9 @@ export function parseOffer(text: string): Offer {
 }
 
 /**
- * Rewrites what the hosts gossip about a database that was replaced, so that it counts as a vote for the replacement. A
- * database counts as replaced only if a host that has had it says so, and no host still has it. So neither a new host
- * nor an old one can move the cluster to a wrong address.
+ * Lets the cluster move on to a new database that has taken the place of its old one: turns each offer that names the
+ * old database into a vote for the new one. A database counts as replaced only if a host that has had it says so, and
+ * no host still has it. So one host with a wrong address cannot move the cluster while others have the database.
  */
 export function afterReplacements(offers: readonly Offer[]): Offer[] {
   const successors = new Map<string, string>();

@@ -27,8 +27,8 @@ export class StoreProofs {
   readonly #probes: IdentityProbes;
   readonly #proving = new Map<Tag, Promise<Verdict>>();
   /**
-   * The record into which this node has last written its id, until another host is asked to read it. Using it saves the
-   * comparison of the databases a write, and the first calls of a node wait for that comparison.
+   * The record into which this node has last written its id, if no proof has used that write yet. The next proof then
+   * needs no write of its own, which shortens the wait of the node's first calls.
    */
   #signed: RecordId | undefined;
 
@@ -63,8 +63,8 @@ export class StoreProofs {
     const copy = this.#signed ?? (await this.sign());
     this.#signed = undefined;
     if ((await this.#probes.signerOf(host, owner, copy)) === this.#selfId) return "same";
-    // Conclude that the host has only a copy of the database only if this node's id is still in the record: another
-    // node may have overwritten it.
+    // The host has not found this node's id. That shows a copy only if the id is still in this node's database, because
+    // another node may have overwritten it.
     const signer = await requests.ask((_, request) => requests.store.signerOf(copy, request));
     return signer === this.#selfId ? "copy" : "unknown";
   }
