@@ -84,7 +84,10 @@ export class ShardGroup implements ShardHost, ActivationHost {
   /** The storage of the type. A type without a store gets it only when an actor needs alarms. */
   storage: TypeStorage | undefined;
   readonly #timer: DeadlineTimer;
-  /** Lets this node give up claimed shards one at a time while it shuts down. Set only for entities with a store. */
+  /**
+   * While this node shuts down, queues the shards that other nodes claim in bulk, and stops them one at a time, so that
+   * their actors do not all pause at once. Set only for entities with a store.
+   */
   readonly #deferred: DeferredClaims | undefined;
   /**
    * The `Shard` objects that were just split off an object that several unused shards share. `#settled` tells the

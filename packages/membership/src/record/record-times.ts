@@ -58,9 +58,10 @@ export interface RecordTimes extends SideTimes {
    */
   readonly confirmedMs: number;
   /**
-   * A further limit on `confirmedMs`, for reads that find no node accused in the record. They let a node run its
-   * instances only until this long after it began to miss a member: 3.6 s. The other side can then remove the node
-   * sooner after an outage of the registry (`one-instance.ts`, step 4).
+   * How long after a node began to miss a member it may run its instances on reads of a record that accuses no node of
+   * being missing: 3.6 s. A majority gets `electionMs` more. An outage of the registry delays the other side's
+   * accusation. Without this limit, that side would then have to wait a further `confirmedMs`, in case this node had
+   * just read the record. See `one-instance.ts`, step 4.
    */
   readonly undisputedMs: number;
   /**

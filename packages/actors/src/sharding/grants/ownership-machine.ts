@@ -224,7 +224,10 @@ export class OwnershipMachine {
     this.proceed(now);
   }
 
-  /** Makes the instance stop even if its state cannot be handed over, because this node is leaving. */
+  /**
+   * Keeps the instance from staying here when it should move and its state cannot be handed over. Only a test calls
+   * this. On a node that leaves, `ShardMove` drops such a state instead.
+   */
   leave(): void {
     this.#hasToEnd = true;
     this.#isPinned = false;

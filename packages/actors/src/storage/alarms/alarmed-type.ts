@@ -67,7 +67,10 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly draft: OutputGate["draft"];
   /** @internal Begins the run of a task, outside any call. `access` says whether the run may still write. */
   runTask(access: RunAccess, run: () => unknown): void;
-  /** @internal Tells the instance that the run of a task has ended. `scope` is the scope in which it ran. */
+  /**
+   * @internal Tells the instance that the run of a task has ended. `scope` is the run's asynchronous context, in which
+   * callbacks that it has left behind still run. The instance decides whether and from when those may write.
+   */
   taskEnded(scope: OutputScope | undefined): void;
 }
 

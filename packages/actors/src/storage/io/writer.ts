@@ -39,7 +39,10 @@ export interface Writer {
    * is read-only, that write already waits for the store, so the queue starts no second wait for the writer.
    */
   readonly isWriting?: boolean;
-  /** @internal Tells the writer that its write has to wait, because the store is read-only at present. */
+  /**
+   * @internal Tells the writer that its write has to wait, because the store is read-only. The write fails if that
+   * lasts too long. An actor holds new calls back meanwhile, so that they do not see a write that may never be stored.
+   */
   refused?(): void;
   /**
    * @internal

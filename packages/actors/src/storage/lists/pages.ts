@@ -50,7 +50,7 @@ export class Pages {
 
   /**
    * @param collection the collection of the type's records. The name of the pages' collection sorts after it, so that
-   *   the export of an older release reads the records first, and does not miss the pages that are written meanwhile
+   *   the export of an older release reads the records first, and the pages afterwards
    */
   constructor(queue: StoreQueue, collection: string) {
     this.#queue = queue;

@@ -9,8 +9,9 @@ const TOPIC = "$locks";
 const RESPONSE_MS = 250;
 
 /**
- * Asks a member to hand over the locks of shards (`keys`) that have moved. The next owner of the shards sends it after
- * it has loaded the locks, and has found that they name the member's session lease (`tenure`).
+ * Asks a member to hand over the locks of shards (`keys`) that have moved, which is faster than waiting until the store
+ * shows their release. The next owner sends it after it has loaded the locks, and has found that they name the member's
+ * session lease (`tenure`).
  */
 export interface LockRequest {
   readonly tenure: string;

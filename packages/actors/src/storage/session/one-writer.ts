@@ -114,7 +114,8 @@ export function vouchedUntil(askedAt: number): number {
 
 /**
  * From when a node may take the shards of a member again, after it has told the member at `promisedAt` that it takes
- * none.
+ * none. In an outage of the store, the member relies on that to serve reads from memory, which would otherwise be
+ * stale.
  */
 export function promiseEndsAt(promisedAt: number): number {
   return promisedAt + DRIFT * TRUST_MS.least;

@@ -48,7 +48,8 @@ export interface EndedTerm extends Holder {
 /** The stored form of a shard's lock. It names the node that may run the shard's actors. */
 export interface ShardRecord extends Holder {
   /**
-   * Set if the holder has got the shard by asking another cluster for it. Only a larger cluster can ask for it back.
+   * Set if the holder has got the shard by asking another cluster that uses the same store, such as the other side of a
+   * partition. Only a larger cluster can then ask for it back, so that equal clusters do not pass it back and forth.
    */
   readonly isTaken?: true;
 }

@@ -39,7 +39,10 @@ export interface RecordWriterContext {
   readonly emit: Emit;
 }
 
-/** Asks the rule that fits the role of this node what to write into the cluster record, and writes it. */
+/**
+ * Decides when and what this node writes into the cluster record. Most changes come from the rule for its role:
+ * `Dispute` (missing members), `Enrolment` (the list of members) or `Succession` (replacing a cluster that has gone).
+ */
 export class RecordWriter {
   readonly dispute: Dispute;
   readonly enrolment: Enrolment;

@@ -27,8 +27,9 @@ export class StoreProofs {
   readonly #probes: IdentityProbes;
   readonly #proving = new Map<Tag, Promise<Verdict>>();
   /**
-   * The record into which this node has last written its id, if no proof has used that write yet. The next proof then
-   * needs no write of its own, which shortens the wait of the node's first calls.
+   * The record into which this node has last written its id, until a proof uses it. A proof asks another host to read
+   * that id, to show that both have the same database. Actors load only after that, so saving a write speeds up the
+   * node's first calls.
    */
   #signed: RecordId | undefined;
 
