@@ -40,8 +40,9 @@ export interface NodeAlarms {
    */
   doubt(): void;
   /**
-   * Receives an alarm that another node has found in the store for a key of this node, so that it fires here. Each type
-   * gets all such alarms, and ignores those of other types.
+   * Receives an alarm for a key of this node that is stored under a wrong shard, as after a rename with SQL. The owner
+   * of that shard has found it and passes it on, so that it fires here. Each type gets all such alarms, and ignores
+   * those of other types.
    */
   listed?(alarm: StrayAlarm): void;
 }

@@ -23,7 +23,10 @@ const LONGEST_RETRY = 4;
  * Caps the backoff with which a shard of entities that waits to start repeats its claim, as a multiple of `retryMs`.
  */
 const LONGEST_REPEAT = 16;
-/** How many of its first repetitions a claim skips if no call waits for it. That spares a busy member the messages. */
+/**
+ * How many of its first repetitions a bulk claim (see `isBulk`) skips while its shard of entities waits to start. No
+ * call waits for such a claim, and a member that has not responded is probably busy.
+ */
 const SKIPPED_REPEATS = 3;
 
 /**

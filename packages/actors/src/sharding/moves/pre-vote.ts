@@ -84,7 +84,10 @@ export class PreVote {
     return this.#context.node.clock.now() < this.#recentUntil && this.#trial?.view === this.#context.grantors().view;
   }
 
-  /** The members that have not granted the trial claim in time. A leaving node offers its states to others first. */
+  /**
+   * The members that have not granted the trial claim in time. When this node looks for a member to hold the states of
+   * its actors, as before it leaves, it tries these after all other reachable members.
+   */
   get blockers(): ReadonlySet<string> {
     return (this.#isOverdue && this.#trial?.awaited) || new Set();
   }

@@ -3,8 +3,8 @@ import { Queue } from "@rollcall/core/internal";
 import { afterFailure } from "../../kernel/index.js";
 
 /**
- * The backoff after the first failure of a background step, in milliseconds. The pauses are short, because what has
- * failed is work of Rollcall, and no handler of the program.
+ * The first backoff after a background step has rejected, as when a page cannot be written. In milliseconds. A failed
+ * delivery of a send or a failed `onSendFailed` normally does not reject: `SendAttempts` gives it a longer backoff.
  */
 const FIRST_PAUSE_MS = 20;
 /** The longest backoff between two failed steps, unless the task sets its own limit. In milliseconds. */

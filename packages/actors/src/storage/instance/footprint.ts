@@ -17,7 +17,10 @@ const SHAPED_MEMBERS = 24;
 /** The heap of an instance's contents is measured again when the size of their JSON has changed by this share. */
 const REMEASURE = 1 / 8;
 
-/** The bytes of heap that an instance takes whatever it stores. The name counts twice, since it is also the key. */
+/**
+ * The bytes of heap that an instance takes apart from its data. They are more once it uses lists, sends or idempotency
+ * keys. The name counts twice, since it is also the key.
+ */
 export function overheadOf(name: string, { sections }: Contents): number {
   return INSTANCE_BYTES + 2 * name.length + (sections === undefined ? 0 : SECTIONS_BYTES);
 }

@@ -68,7 +68,10 @@ export class ListReader {
     if (!isReverse && to > paged) yield inRecord();
   }
 
-  /** Reads the entries from a position to the end of the page that contains it. Loads no further pages ahead. */
+  /**
+   * Reads the entries from a position to the end of its page, for a stream of `followList`. Such a stream takes one
+   * page at a time and checks its position in between, so no pages are loaded ahead.
+   */
   async restOfPage(position: number): Promise<Page["entries"]> {
     const list = this.#list;
     const page =
