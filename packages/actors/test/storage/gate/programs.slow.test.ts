@@ -60,7 +60,7 @@ const EXCEPTIONS: readonly Exception[] = [
       "what has left the actor is stored",
       "what is stored rests on stored values",
     ],
-    says: "its writes are undone if that method throws, and its reads are no touch",
+    says: "its writes are undone if that method throws, and Rollcall does not notice if it reads the writes of that method",
     applies: (program) => program.beside === "throws" && borrowed(program, program.steps[0] as Step) === "method",
   },
   {
