@@ -103,7 +103,7 @@ const FAULTS: readonly Mutant[] = [
     fault: "the members do not read the record at rest",
     focus: "^[2-6] nodes; a filtered process starts at 0 for [34]\\d{4} ms$",
     file: MACHINE,
-    edits: [["} else {\n      // The leader reads", "} else if (false) {\n      // The leader reads"]],
+    edits: [["usualMs, now);\n    } else {", "usualMs, now);\n    } else if (false) {"]],
   },
   {
     invariant: SIDE_RULES.oneInstance,
