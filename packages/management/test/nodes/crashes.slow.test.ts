@@ -11,8 +11,11 @@ async function restartEach(world: ManagedCluster, isClean: boolean): Promise<Clu
   return world.running[0] as ClusterSystem;
 }
 
+/** Leaves out the event loop, which is the real one of this process, and so is slow on a busy machine. */
 const crashes = async (world: ManagedCluster, system: ClusterSystem) =>
-  (await world.findings(system)).filter(({ code, severity }) => code === "RECENT_CRASHES" || severity !== "notice");
+  (await world.findings(system))
+    .filter(({ code }) => code !== "EVENT_LOOP_SLOW")
+    .filter(({ code, severity }) => code === "RECENT_CRASHES" || severity !== "notice");
 
 describe.each([
   [1, true],
