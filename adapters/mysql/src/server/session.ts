@@ -10,6 +10,9 @@ export const IS_PRIMARY = "CONCAT(@@read_only) IN ('0', 'OFF') AND CONCAT(@@inno
 /** The server ends a transaction whose client is silent for so long. So a paused node does not keep rows locked. */
 const SILENCE_SECONDS = 1;
 
+/** `SERVER_STATUS_IN_TRANS`, in the status of each successful response. */
+const IN_TRANSACTION = 1;
+
 const SETTINGS = {
   autocommit: 1,
   // Otherwise, the server truncates a key that is too long.
@@ -111,7 +114,9 @@ export class Session {
       const literals = row.map(String).map((value) => (/^\d+$/.test(value) ? value : `'${value}'`));
       this.#restore = Object.fromEntries(names.map((name, at) => [name, literals[at]]));
     }
-    await this.#set(settings);
+    const { serverStatus } = Object(await this.#set(settings));
+    // If the application has released a connection after `BEGIN`, its rollback would undo confirmed writes.
+    if (serverStatus & IN_TRANSACTION) await this.#execute("COMMIT AND NO CHAIN NO RELEASE");
     servers.set(this.#connection, server);
   }
 
