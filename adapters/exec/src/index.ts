@@ -20,6 +20,7 @@ import { describeAdapter } from "./description.js";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";
 import { run } from "./run.js";
+import { secretHider } from "./secrets.js";
 
 export { EXEC_DEFAULTS, type ExecDiscoveryOptions } from "./options.js";
 
@@ -27,8 +28,6 @@ export { EXEC_DEFAULTS, type ExecDiscoveryOptions } from "./options.js";
 const AFTER_RUN_MS = 3_000;
 /** Maximum length of the output in a message, in characters. */
 const EXCERPT = 400;
-/** The value of an argument or a variable whose name says that it is secret. */
-const SECRET = /(?:(?:key|pass|secret|token)[\w-]{0,200}(?:[=\n]|: *)|bearer )["']?([^\s"']{6,})/gi;
 
 /**
  * Runs a program at intervals, without a shell, and lists what it prints. It cannot announce.
@@ -67,9 +66,7 @@ async function list(
   check: EntryCheck,
 ): Promise<InstanceLike[]> {
   const { command, cwd, defaultPort, env, maxBytes, parse, timeoutMs } = options;
-  const variables = Object.entries({ ...process.env, ...env }).map((entry) => entry.join("="));
-  const secrets = [command.join("\n"), ...variables].flatMap((text) => [...text.matchAll(SECRET)]);
-  const hide = (text: string) => secrets.reduce((rest, [, secret = ""]) => rest.replaceAll(secret, "***"), text);
+  const hide = secretHider(command, { ...process.env, ...env });
   const fail = (code: DiscoveryErrorCode, what: string) =>
     new DiscoveryError(code, `${name}: ${hide(what)}`, { adapter: name });
   const quote = (text: string, part: "start" | "end") => {

@@ -123,6 +123,23 @@ it("an error has no secret that the program repeats", async () => {
   expect(message).toContain("api_key=*** --token *** ***");
 });
 
+it.each([
+  { what: "spaces in a variable", env: { PASSWORD: "correct horse battery" }, args: [], shown: "***" },
+  { what: "a short first word", env: { PASSWORD: "my 合言葉 secret" }, args: [], shown: "***" },
+  { what: "a quotation mark", args: ["--password=it's-sesame"], shown: "--password=***" },
+  { what: "spaces in the next argument", args: ["--password", "open sesame now"], shown: "--password ***" },
+  {
+    what: "a flag with a similar name before it",
+    args: ["--use-key", "--token", "sesame-1"],
+    shown: "--use-key *** ***",
+  },
+  { what: "another secret as its start", args: ["key=sesame", "token=sesame-2"], shown: "key=*** token=***" },
+])("an error hides the whole of a secret with $what", async ({ args, env = { PASSWORD: "" }, shown }) => {
+  const command = ["sh", "-c", 'echo "$@" "$PASSWORD" >&2; exit 1', "", ...args];
+  const { message } = await failure(script("", { command, env }));
+  expect(message).toContain(`It printed "${shown}".`);
+});
+
 describe("no process is left behind", () => {
   /** Starts a process that ignores SIGTERM, and notes its id. */
   const CHILD = "trap '' TERM; sleep 600 >/dev/null & echo $! > new; mv new pid;";
