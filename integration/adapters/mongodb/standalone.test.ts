@@ -10,6 +10,7 @@ import { Db, MongoClient } from "mongodb";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { MongodbServer, ROOT } from "../../harness/servers/mongodb.ts";
+import { expectOneActorToFail } from "../rejected-state.ts";
 import { expectOneServiceAtATime } from "../two-services.ts";
 import { mongodb } from "./programs.ts";
 
@@ -294,6 +295,13 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     expect(error).toMatchObject({ isRejected: true, message: expect.stringContaining("validator") });
     expect(error.message + JSON.stringify(error.cause)).not.toContain("private");
   });
+
+  it("fails only the actor whose state a validator rejects", () =>
+    expectOneActorToFail(mongodbBackend({ url: urlOf("shared") }), (word) =>
+      server.client
+        .db("shared")
+        .command({ collMod: "rollcall_states", validator: { state: { $not: { $regex: word } } } }),
+    ));
 
   it("works without its indexes, and the next store creates them", async () => {
     const warnings: string[] = [];

@@ -3,12 +3,13 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Store } from "@rollcall/core/store";
-import type { PostgresDiscoveryOptions } from "@rollcall/postgres";
+import { type PostgresDiscoveryOptions, postgresBackend } from "@rollcall/postgres";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { deployments } from "../../harness/registries/deployments.ts";
 import { startPgpool } from "../../harness/servers/pgpool.ts";
 import { ADMIN, PostgresServer, startPgBouncer } from "../../harness/servers/postgres.ts";
+import { expectOneActorToFail } from "../rejected-state.ts";
 import { exportOf } from "../store-export.ts";
 import { pgbouncer, pgpool, postgres } from "./programs.ts";
 import {
@@ -112,6 +113,11 @@ describe.skipIf(!postgres)("PostgreSQL", async () => {
         await useAllRequests(store, "{}");
         if (name.includes("standby")) expect(await exportOf(url)).toContain("expire");
       });
+
+      it("fails only the actor whose state a constraint rejects", () =>
+        expectOneActorToFail(postgresBackend({ url }), (word) =>
+          admin.query(`ALTER TABLE rollcall_states ADD CHECK (state NOT LIKE '%${word}%')`),
+        ));
 
       if (name.includes("standby")) {
         it("names a locked record, and writes it after the lock has ended", async () => {
