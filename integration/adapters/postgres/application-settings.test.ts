@@ -44,6 +44,26 @@ describe.skipIf(!postgres)("PostgreSQL with the settings of an application", asy
     expect(await store.claim([cart(1)])).toMatchObject([{ state: kind }]);
   });
 
+  // "Asynchronous Commit": a crash loses the last transactions. Another owner would then get a key that is held.
+  it("commits leases synchronously if the application has turned that off", async () => {
+    const options = { url: `${url}?options=${encodeURIComponent("-c synchronous_commit=off")}`, table: "hasty" };
+    const lease = leaseWith({ ...options, ttlMs: 18_000, timeoutMs: 3_000 });
+    await lease.check?.();
+    const admin = await clientOf(url);
+    await admin.query(`CREATE TABLE commits (level text);
+      CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+        $$ BEGIN INSERT INTO commits VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$;
+      CREATE CONSTRAINT TRIGGER note AFTER INSERT OR UPDATE ON hasty INITIALLY DEFERRED
+        FOR EACH ROW EXECUTE FUNCTION note()`);
+    const levels = async () => (await admin.query("SELECT level FROM commits")).rows.map(({ level }) => level);
+
+    await lease.values?.replace("value", "first", { version: undefined });
+    await lease.acquire("billing", { owner: "a" });
+    // The third commit is a renewal.
+    await expect.poll(async () => (await levels()).length, { timeout: 20_000 }).toBeGreaterThan(2);
+    expect(new Set(await levels())).toEqual(new Set(["on"]));
+  });
+
   it("leaves the commit of a transaction on a shared client synchronous", async () => {
     const client = await clientOf(url);
     const discovery = discoveryWith({ client });
