@@ -39,7 +39,9 @@ export class Failures {
     this.#name = name;
     this.#secrets = sent
       .flatMap((value) => value.replace(/^(Basic|Bearer) /i, "").split(/\s+/))
-      .filter(({ length }) => length >= SHORTEST_SECRET);
+      .filter(({ length }) => length >= SHORTEST_SECRET)
+      // Replacing a part of a secret first would leave its rest.
+      .sort((one, other) => other.length - one.length);
   }
 
   error(code: DiscoveryErrorCode, what: string, retryable?: boolean): DiscoveryError {

@@ -89,13 +89,13 @@ it.each([
 ])("status %i is %s, and the error has no secret that the server repeats", async (status, code, retryable) => {
   const { failure } = await serving(
     ({ headers, url }, response) =>
-      response.writeHead(status).end(`${url} ${headers["x-token"]} ${headers.authorization}`),
-    { headers: { "X-Token": "Bearer sesame" } },
+      response.writeHead(status).end(`${url} ${headers["x-token"]} ${headers["x-second"]} ${headers.authorization}`),
+    { headers: { "X-Token": "Bearer sesame", "X-Second": "sesame-0815-more" } },
     "/nodes?api_key=sesame-0815",
   );
   const error = await failure();
   expect(error).toMatchObject({ code, retryable, message: expect.stringContaining(`status ${status}`) });
-  expect(error.message).not.toMatch(/sesame|dXNlcjpw/);
+  expect(error.message).not.toMatch(/sesame|0815|-more|dXNlcjpw/);
 });
 
 it("a second address with the same id is reported", async () => {

@@ -102,12 +102,13 @@ describe("credentials from a command", () => {
   });
 
   it("the error has what the command printed, without the secrets", async () => {
-    const secrets = ["Pem1", "hunter2", "s3same", "opensesame", "eyJhbGciOiJSUzI1", "K7MDENG", "t0ken"];
-    const said = `AccessDenied: no role/AWSReservedSSO_Admin_0a1b2c3d4e5f6a7b for hunter2 and s3same
+    const secrets = ["Pem1", "hunter2", "s3same", "opensesame", "eyJhbGciOiJSUzI1", "K7MDENG", "t0ken", "tail"];
+    const said = `AccessDenied: no role/AWSReservedSSO_Admin_0a1b2c3d4e5f6a7b for hunter2, s3same and hunter2-tail
       -----BEGIN PRIVATE KEY-----\nPem1\n-----END PRIVATE KEY-----
       password=opensesame eyJhbGciOiJSUzI1 wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY {"id_token": "t0ken"}
       ${"at some place\n".repeat(100)} getting token: run aws sso login`;
     const args = ["-e", "console.error(process.env.SAID); process.exit(254)", "--", "--client-secret", "hunter2"];
+    args.push("--use-key", "--token", "hunter2-tail");
     const env = Object.entries({ SAID: said, MY_PASSWORD: "s3same" }).map(([name, value]) => ({ name, value }));
     const exec = { apiVersion, command: process.execPath, args, env };
     const message = String(await new ExecCredentials().get(exec, ".", {}).catch(String));

@@ -6,8 +6,8 @@ import { parseJson } from "../resources/kubernetes-objects.js";
 const HIDDEN = "(hidden)";
 /** Characters that are quoted from each end of a long output. Tools name the cause first or last. */
 const END_LENGTH = 400;
-/** An argument or variable that is named like a secret, and its value. */
-const GIVEN = /^(?:-[\w-]*(?:secret|password|token|key)[=\n]|\w*(?:secret|password|token|key)=)(.+)/gim;
+/** An argument or variable that is named like a secret, and its value, which can itself be such a name. */
+const GIVEN = /^(?:-[\w-]*(?:secret|password|token|key)[=\n]|\w*(?:secret|password|token|key)=)(?=(.+))/gim;
 const PEM = /-----BEGIN.*?(-----END[^-]*-----|$)/gs;
 /** A value after its label. `token: …` is more often the start of a cause. */
 const LABELLED =
@@ -135,7 +135,9 @@ function failure(error: ExecFileException, stderr: string, exec: ExecConfig): st
  */
 function quoteOutput(output: string, given: readonly string[]): string {
   let text = output.replace(PEM, HIDDEN);
-  for (const [, value = ""] of given.join("\n").matchAll(GIVEN)) text = text.replaceAll(value, HIDDEN);
+  const values = Array.from(given.join("\n").matchAll(GIVEN), ([, value = ""]) => value);
+  // Replacing a part of a secret first would leave its rest.
+  for (const value of values.sort((one, other) => other.length - one.length)) text = text.replaceAll(value, HIDDEN);
   // The patterns would take too long for a very long word.
   const words = text
     .replace(/\S{500,}/g, HIDDEN)
