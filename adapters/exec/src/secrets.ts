@@ -1,5 +1,5 @@
 /** A word that follows a name which says that it is secret, also inside a script or a header. */
-const SECRET_WORD = /(?:(?:key|pass|secret|token)[\w-]{0,200}(?:[=\n]|: *)|bearer )["']?([^\s"']{6,})/gi;
+const SECRET_WORD = /(?:(?:key|pass|secret|token)[\w-]{0,200}(?:[=\n]|: *)|bearer )["']?(?:bearer )?([^\s"']{6,})/gi;
 /** The whole value of an argument or a variable with such a name. */
 const SECRET_VALUE = /^[^=\s]*(?:key|pass|secret|token)[\w-]{0,200}[=\n](.{6,})/gis;
 

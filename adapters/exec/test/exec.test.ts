@@ -126,6 +126,7 @@ it("an error has no secret that the program repeats", async () => {
 it.each([
   { what: "spaces in a variable", env: { PASSWORD: "correct horse battery" }, args: [], shown: "***" },
   { what: "a short first word", env: { PASSWORD: "my 合言葉 secret" }, args: [], shown: "***" },
+  { what: "a scheme that is not printed", env: { TOKEN: "Bearer sesame-1" }, args: ["sesame-1"], shown: "***" },
   { what: "a quotation mark", args: ["--password=it's-sesame"], shown: "--password=***" },
   { what: "spaces in the next argument", args: ["--password", "open sesame now"], shown: "--password ***" },
   {
@@ -134,9 +135,9 @@ it.each([
     shown: "--use-key *** ***",
   },
   { what: "another secret as its start", args: ["key=sesame", "token=sesame-2"], shown: "key=*** token=***" },
-])("an error hides the whole of a secret with $what", async ({ args, env = { PASSWORD: "" }, shown }) => {
+])("an error hides the whole of a secret with $what", async ({ args, env, shown }) => {
   const command = ["sh", "-c", 'echo "$@" "$PASSWORD" >&2; exit 1', "", ...args];
-  const { message } = await failure(script("", { command, env }));
+  const { message } = await failure(script("", { command, env: { PASSWORD: "", ...env } }));
   expect(message).toContain(`It printed "${shown}".`);
 });
 
