@@ -392,7 +392,7 @@ for (const program of [mariadb, mysql]) {
         settings.node.port = 0;
         settings.logger = quietLogger;
       });
-      await expect.poll(() => system.cluster.joined({ withinMs: 200 }).catch(String)).toContain(name);
+      await expect.poll(() => system.cluster.joined({ timeoutMs: 200 }).catch(String)).toContain(name);
     });
 
     // "InnoDB Startup Options and System Variables"; "Binary Logging Options and Variables".

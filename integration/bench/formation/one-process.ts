@@ -17,7 +17,7 @@ export async function measureOneProcess(): Promise<void> {
     }),
   );
   const systems = [contact, ...(await Promise.all(others))];
-  await Promise.all(systems.map(({ cluster }) => cluster.waitFor({ atLeast: SYSTEMS, withinMs: 60_000 })));
+  await Promise.all(systems.map(({ cluster }) => cluster.waitFor({ atLeast: SYSTEMS, timeoutMs: 60_000 })));
   const upMs = performance.now() - begun;
   const leaders = new Set(systems.map(({ cluster }) => cluster.leader?.node.id));
   console.log(`\n${SYSTEMS} systems in one process: all up after ${upMs.toFixed(0)} ms, ${leaders.size} leader(s)`);

@@ -1,4 +1,5 @@
-import { actorsOf, DistributedActor } from "@rollcall/cluster/actors";
+import { DistributedActor } from "@rollcall/cluster/actors";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { entities } from "@rollcall/entities";
 import { clusterMetrics } from "@rollcall/management";
 import { KEYS, type Order } from "../calls/candidate.ts";

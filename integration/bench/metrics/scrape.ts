@@ -20,7 +20,7 @@ export async function measureScrape(members: number, methods: number): Promise<v
   await using cluster = new SimulatedCluster({ discovery: true });
   const [system] = await Promise.all(Array.from({ length: members }, () => cluster.start()));
   if (system === undefined) return;
-  await cluster.clock.settle(system.cluster.waitFor({ atLeast: members, withinMs: 600_000 }));
+  await cluster.clock.settle(system.cluster.waitFor({ atLeast: members, timeoutMs: 600_000 }));
   const metrics = clusterMetrics(system, { registry: new Registry() });
   for (let index = 0; index < methods; index++) {
     class Clerk extends DistributedActor.with("act") {

@@ -21,7 +21,7 @@ const systems = [await start(), await start()] as const;
 try {
   const [{ cluster }, other] = systems;
   await other.cluster.join(cluster.self, { maxAttempts: 10 });
-  const members = await cluster.waitFor({ atLeast: 2, withinMs: 10_000 });
+  const members = await cluster.waitFor({ atLeast: 2, timeoutMs: 10_000 });
   console.log(`${members.length} up`);
   const greeter = other.resolve(Greeter, String(systems[0].spawn(Greeter)));
   console.log(await greeter.greet("you"));

@@ -21,7 +21,7 @@ const system = await ClusterSystem.start("runtimes", (settings) => {
 });
 process.once("SIGTERM", () => void system.shutdown());
 system.receptionist.register(greeters, system.spawn(Greeter));
-await system.cluster.waitFor({ atLeast: ports.length, withinMs: 60_000 });
+await system.cluster.waitFor({ atLeast: ports.length, timeoutMs: 60_000 });
 while (system.receptionist.lookup(greeters).length < ports.length)
   await new Promise((resolve) => setTimeout(resolve, 20));
 const answers = await Promise.all([...system.receptionist.lookup(greeters)].map((greeter) => greeter.greet("hello")));

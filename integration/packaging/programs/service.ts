@@ -26,7 +26,7 @@ export async function exercise(): Promise<object> {
   const first = await start();
   const second = await start(first);
   try {
-    await first.cluster.waitFor({ atLeast: 2, withinMs: 60_000 });
+    await first.cluster.waitFor({ atLeast: 2, timeoutMs: 60_000 });
     const greeting = await second.resolve(Greeter, String(first.spawn(Greeter))).greet("you");
     const server = await managementServer(first, { port: 0 });
     const get = async (path: string) => (await fetch(server.url + path, { headers: { accept: "text/html" } })).text();

@@ -71,7 +71,7 @@ it("a node that cannot join lists the endpoints it tried and why each failed", a
   const dead = `127.0.0.1:${await freePort()}`;
   const node = await startNodeThatKnows([dead]);
 
-  const joined = node.cluster.joined({ withinMs: 300 });
+  const joined = node.cluster.joined({ timeoutMs: 300 });
 
   await expect(joined).rejects.toMatchObject({ code: "WAIT_TIMED_OUT" });
   await expect(joined).rejects.toThrow(`${node.cluster.self.address} joining`);
@@ -182,7 +182,7 @@ it("an HTTP server that is listed by mistake is dialled, explained and harmless"
   const [first] = await startCluster(2);
   const node = await startNodeThatKnows([`127.0.0.1:${port}`, first?.cluster.self.address ?? ""]);
 
-  await node.cluster.joined({ withinMs: 60_000 });
+  await node.cluster.joined({ timeoutMs: 60_000 });
   await expect
     .poll(() => node.cluster.explain().join.endpoints.find(({ endpoint }) => endpoint.endsWith(`:${port}`)))
     .toMatchObject({ lastCode: "HANDSHAKE_FAILED", lastAnswered: false });

@@ -52,7 +52,7 @@ it("a system logs only membership and leader changes, its start and its end at t
   const second = await startNodeThatKnows([first.cluster.self.address]);
   await allUp([first, second]);
   await second.shutdown();
-  await first.cluster.waitFor([second.cluster.self], "removed", { withinMs: 60_000 });
+  await first.cluster.waitFor([second.cluster.self], "removed", { timeoutMs: 60_000 });
   await first.shutdown();
 
   const said = [...new Set(lines.map(({ msg }) => msg))].filter((msg) => !isOfBusyMachine(String(msg)));

@@ -37,7 +37,7 @@ async function start({ client, joins, shows, trusts = [root], tls }: Setup = {})
     if (joins === undefined) settings.leadership.minimumMembers = 1;
     settings.logger = quietLogger;
   });
-  if (client) await system.cluster.joined({ withinMs: 20_000 });
+  if (client) await system.cluster.joined({ timeoutMs: 20_000 });
   else if (joins !== undefined) await allUp([joins, system]);
   const explain = () => system.cluster.explain().tls;
   const state = () => ({

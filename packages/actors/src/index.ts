@@ -104,10 +104,8 @@ export type {
   Singletons,
 } from "./kinds/singletons/singleton-api.js";
 export type { ActorsExplanation } from "./runtime/actor-runtime.js";
-export { ActorRuntime } from "./runtime/actor-runtime.js";
 export {
   type ActorSystem,
-  actorsOf,
   deadLetters,
   receptionKey,
   stopActor,

@@ -44,7 +44,7 @@ function setUp(seed = 1) {
       launch((settings) => Object.assign(settings, { backend }, more), host);
     const up = async (more?: Partial<ClusterSettings>, host?: string) => {
       const node = await start(more, host);
-      await clock.settle(node.cluster.joined({ withinMs: 3_000 }));
+      await clock.settle(node.cluster.joined({ timeoutMs: 3_000 }));
       await clock.advance(1_000);
       return node;
     };
@@ -202,7 +202,7 @@ it.for([1, 3])("a rollout replaces %i nodes that have lost their database, in on
   await clock.advance(60_000);
   for (const node of old) {
     const next = await start();
-    await clock.settle(next.cluster.joined({ withinMs: 25_000 }));
+    await clock.settle(next.cluster.joined({ timeoutMs: 25_000 }));
     expect(sizeOf(next)).toBe(size + 1);
     await clock.settle(node.shutdown());
     await clock.advance(2_000);

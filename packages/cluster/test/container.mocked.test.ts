@@ -16,7 +16,7 @@ function foreignContainer(): DependencyContainer {
 async function formPair(world: SimulatedCluster, more: Partial<ClusterSettings>): Promise<void> {
   const start = () => world.start({ configure: (settings) => Object.assign(settings, more) });
   const nodes = [await start(), await start()];
-  await world.clock.settle(Promise.all(nodes.map(({ cluster }) => cluster.waitFor({ atLeast: 2, withinMs: 9_000 }))));
+  await world.clock.settle(Promise.all(nodes.map(({ cluster }) => cluster.waitFor({ atLeast: 2, timeoutMs: 9_000 }))));
 }
 
 describe("the container of a system", () => {

@@ -22,7 +22,7 @@ it.each([
 });
 
 it.each([`${OLD},${NEW}`, `${OLD}\n`])(
-  "a node joins one that takes %j as one secret, as earlier releases do",
+  "a node joins one that takes %j as one secret from its settings",
   async (secret) => {
     await using world = new SimulatedCluster({ discovery: true });
     const systems = [await start(world, secret, ""), await start(world, secret)];

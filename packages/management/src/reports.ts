@@ -57,7 +57,7 @@ export interface MemberReport {
   readonly isClient?: boolean;
   /** Its roles, zone and version, if it has any. */
   readonly attributes?: MemberAttributes;
-  /** Its host name and process id. Absent for nodes of older releases. */
+  /** Its host name and process id. Absent in simulations. */
   readonly process?: MemberProcess;
 }
 
@@ -85,7 +85,7 @@ export interface NodeReport {
   readonly memory?: { readonly rssBytes: number; readonly heapUsedBytes: number };
   /** How late timers were since the last report, as the 99th percentile. Absent in the first one. */
   readonly eventLoopDelayMs?: number;
-  /** With an `error`: what the node has last sent by itself, if it was strained. Absent in reports of older releases. */
+  /** With an `error`: what the node has last sent by itself, if it was strained. */
   readonly load?: LoadFigures;
   /** The members that the cluster has lost in the last hour, also before this node joined. Newest first, at most 20. */
   readonly losses?: readonly LossReport[];
@@ -93,7 +93,7 @@ export interface NodeReport {
   readonly explanation?: ClusterExplanation;
   /** The calls that its actors have handled. */
   readonly calls?: CallFigures;
-  /** The calls that it has made, by what their callers got, and without times. Absent in reports of older releases. */
+  /** The calls that it has made, by what their callers got, and without times. */
   readonly madeCalls?: CallFigures;
   /** Absent if the node does not know its port. */
   readonly place?: ManagementPlace;

@@ -13,7 +13,7 @@ const describeIt = () => "3 of 5 are there";
 describe("a wait", () => {
   it("a wait resolves at once if its condition holds, and leaves no timer", async () => {
     const { clock, waits } = world();
-    await expect(waits.until(() => "here", { withinMs: 100 }, describeIt)).resolves.toBe("here");
+    await expect(waits.until(() => "here", { timeoutMs: 100 }, describeIt)).resolves.toBe("here");
     expect(clock.pending).toBe(0);
   });
 
@@ -25,7 +25,7 @@ describe("a wait", () => {
       looked++;
       return value;
     };
-    const wait = waits.until(probe, { withinMs: 100_000 }, describeIt);
+    const wait = waits.until(probe, { timeoutMs: 100_000 }, describeIt);
     await clock.advance(50_000);
     expect(looked).toBe(1);
     waits.check();
@@ -39,7 +39,7 @@ describe("a wait", () => {
 
   it("a wait that times out has the time and the last state in its error", async () => {
     const { clock, waits } = world();
-    const wait = waits.until(never, { withinMs: 250 }, describeIt);
+    const wait = waits.until(never, { timeoutMs: 250 }, describeIt);
     const outcome = expect(wait).rejects.toMatchObject({
       code: "WAIT_TIMED_OUT",
       message: expect.stringMatching(/250 ms.*3 of 5 are there/),
@@ -63,7 +63,7 @@ describe("a wait", () => {
     const { clock, waits } = world();
     const reason = new Error("changed my mind");
     const controller = new AbortController();
-    const wait = waits.until(never, { withinMs: 100, signal: controller.signal }, describeIt);
+    const wait = waits.until(never, { timeoutMs: 100, signal: controller.signal }, describeIt);
     controller.abort(reason);
     await expect(wait).rejects.toBe(reason);
     await expect(waits.until(() => "here", { signal: controller.signal }, describeIt)).rejects.toBe(reason);
@@ -77,7 +77,7 @@ describe("a wait", () => {
       if (gone) throw new Error("it will never be");
       return undefined;
     };
-    const wait = waits.until(probe, { withinMs: 100 }, describeIt);
+    const wait = waits.until(probe, { timeoutMs: 100 }, describeIt);
     gone = true;
     waits.check();
     await expect(wait).rejects.toThrow("it will never be");
@@ -86,7 +86,7 @@ describe("a wait", () => {
 
   it("all waits reject when the system ends, and later ones unless their condition holds", async () => {
     const { clock, waits } = world();
-    const wait = waits.until(never, { withinMs: 100 }, describeIt);
+    const wait = waits.until(never, { timeoutMs: 100 }, describeIt);
     waits.end();
     await expect(wait).rejects.toMatchObject({ code: "SHUT_DOWN" });
     await expect(waits.until(never, {}, describeIt)).rejects.toMatchObject({ code: "SHUT_DOWN" });

@@ -1,6 +1,5 @@
-import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
-import type { JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
+import type { ActorRuntime, JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
 import { hostedSingleton } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { type Definition, JobRunner } from "./job-runner.js";
@@ -83,7 +82,7 @@ export class NodeSchedule {
       announce: (progress, { hasFailed, isUnused }) => {
         // The other side of a partition may have stored a higher fence, and may have ended without a word since.
         const { fences } = this.#services.node;
-        const isInDoubt = fences !== undefined && (hasFailed || (fences.downs?.() ?? 0) > 0);
+        const isInDoubt = fences !== undefined && (hasFailed || fences.downs() > 0);
         const needsFence = isInDoubt && isUnused && clock.now() >= this.#fencedAt + NEW_FENCE_MS;
         if (needsFence) this.#fencedAt = clock.now();
         if (this.#lock !== undefined) return this.#services.singletons.mayBegin(this.singleton, needsFence);

@@ -24,7 +24,7 @@ export interface RunResult {
   readonly endedAt: number;
   /** Number of runs that have failed or were lost since the last one that succeeded. */
   readonly failures: number;
-  /** Number of crashes in a row after the first. Older nodes leave it out. */
+  /** Number of crashes in a row after the first. Absent if there is none. */
   readonly lostAgain?: number;
   /** What the function threw. */
   readonly error?: string;
@@ -53,13 +53,13 @@ export interface Progress {
   readonly lost?: number;
   /** The id under which the instance has claimed runs in a store. Only in a handover. */
   readonly by?: string;
-  /** The `fingerprint` of the times that `after` refers to. Older nodes leave it out. */
+  /** The `fingerprint` of the times that `after` refers to. A stored record can lack it. */
   readonly of?: number;
-  /** Older nodes leave it out. */
+  /** Absent before the first run has ended. */
   readonly result?: RunResult;
 }
 
-/** For other nodes. Older ones read the first two fields. */
+/** For other nodes. */
 export function toText({ after, last, of, result, unfinished = [] }: Progress): string {
   const times = unfinished.slice(0, MAX_UNFINISHED).map((at) => at.toString(36));
   return `${after}:${last ?? ""}:${of ?? ""}:${times.join(".")}${result ? `:${resultToText(result)}` : ""}`;

@@ -36,7 +36,7 @@ export class RunHistory {
   /**
    * Takes the result that another node reports, unless it is outdated.
    *
-   * @param isAhead whether that node has come further in the schedule. A node of an older release reports no result then
+   * @param isAhead whether that node has come further in the schedule. Its result then counts whatever its number is
    */
   learn(result: RunResult | undefined, isAhead: boolean): void {
     const known = this.last;

@@ -1,5 +1,5 @@
-import type { ActorRuntime } from "@rollcall/cluster/actors";
 import { ActorError } from "@rollcall/cluster/extension";
+import type { ActorRuntime } from "@rollcall/cluster/internal";
 import { storeOf } from "@rollcall/cluster/internal";
 import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";

@@ -1,5 +1,5 @@
 /// <reference lib="es2024.string" />
-import type { ActorServices } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/internal";
 
 /** Precedes keys that the codec of nodes refuses or misreads, and keys that begin with it. */
 const MARK = "\0";

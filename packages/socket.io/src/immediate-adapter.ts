@@ -10,9 +10,6 @@ import {
 /** Already resolved. */
 export const DONE = Promise.resolve();
 
-/** A room that no client joins. */
-const EMPTY_ROOM = "\0rollcall:empty";
-
 /** What the in-memory adapter does for the clients of this server. */
 export const local = Adapter.prototype;
 
@@ -47,8 +44,5 @@ export function selectionOf({ except, flags, rooms }: BroadcastOptions): {
   except: string[];
   flags: BroadcastFlags;
 } {
-  const named = [...rooms];
-  // Nodes of earlier releases take a first room that is `undefined` for all clients.
-  if (named.length > 0 && named[0] === undefined) named.unshift(EMPTY_ROOM);
-  return { rooms: named, except: [...(except ?? [])], flags: flags ?? {} };
+  return { rooms: [...rooms], except: [...(except ?? [])], flags: flags ?? {} };
 }

@@ -1,4 +1,5 @@
-import { type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import type { ActorSystem } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { optionRule, readOptions } from "@rollcall/core";
 import { requireSameVersion } from "@rollcall/core/internal";
 import type { ServerOptions } from "socket.io";

@@ -1,9 +1,8 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { Server } from "socket.io";
 import { describe, expect, it, vi } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
-import { selectionOf } from "../src/immediate-adapter.js";
 import { type RollcallAdapterOptions, rollcallAdapter } from "../src/index.js";
 
 /** A Socket.IO server without a port. */
@@ -163,10 +162,4 @@ describe("the options of the adapter", () => {
       expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(name) }),
     );
   });
-});
-
-it("sends a string as the first room, because nodes of release 2357357 take undefined there for all clients", () => {
-  const { rooms } = selectionOf({ rooms: new Set([undefined as unknown as string, "red"]) });
-  expect(rooms).toEqual([expect.any(String), undefined, "red"]);
-  expect(selectionOf({ rooms: new Set() }).rooms).toEqual([]);
 });

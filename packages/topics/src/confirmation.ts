@@ -1,4 +1,5 @@
-import { ActorError, type ActorServices } from "@rollcall/cluster/extension";
+import { ActorError } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/internal";
 import type { Timer } from "@rollcall/core";
 
 /** Waits until nodes have received one batch of messages. */

@@ -1,4 +1,4 @@
-import type { ActorServices } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/internal";
 import { passLocally } from "@rollcall/cluster/internal";
 import type { Confirmation } from "./confirmation.js";
 import type { StampClock } from "./last-value.js";

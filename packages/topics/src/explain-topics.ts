@@ -1,5 +1,4 @@
-import type { ActorServices } from "@rollcall/cluster/extension";
-import type { TopicExplanation } from "@rollcall/cluster/internal";
+import type { ActorServices, TopicExplanation } from "@rollcall/cluster/internal";
 import type { Publishers } from "./publishers.js";
 import type { Receiver } from "./receiver.js";
 

@@ -1,4 +1,5 @@
-import type { ActorServices, ExtensionPeer } from "@rollcall/cluster/extension";
+import type { ExtensionPeer } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/internal";
 import { integer, list, text } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 

@@ -1,4 +1,4 @@
-import type { ActorServices } from "@rollcall/cluster/extension";
+import type { ActorServices } from "@rollcall/cluster/internal";
 import { type BatchWriter, isClient } from "@rollcall/cluster/internal";
 import { Confirmation } from "./confirmation.js";
 import type { TopicPeers } from "./topic-peers.js";

@@ -1,5 +1,5 @@
-import { ActorError, type ActorServices, type ExtensionContext, type ExtensionPeer } from "@rollcall/cluster/extension";
-import { list, text } from "@rollcall/cluster/internal";
+import { ActorError, type ExtensionContext, type ExtensionPeer } from "@rollcall/cluster/extension";
+import { type ActorServices, list, text } from "@rollcall/cluster/internal";
 import { DeadlineTimer } from "@rollcall/core";
 import { Queue } from "@rollcall/core/internal";
 import { checkTopicName } from "./topic-options.js";
@@ -27,7 +27,7 @@ interface Waiting {
 export function readRelayRequest(wire: unknown): Required<RelayRequest> {
   const [action, name, keepsLast, value] = list(wire);
   if (action !== "publish" && action !== "confirm" && action !== "release") throw new Error("the request is unknown");
-  // Clients of earlier releases accept any name.
+  // A name from another process is input, and must not reach Rollcall's own topics.
   checkTopicName(text(name));
   return [action, text(name), keepsLast === true, value];
 }

@@ -30,8 +30,7 @@ type Named<T> = { readonly topic: string; readonly value: T };
  * The topics that match a pattern: `topicPattern<Order>(system, "orders.*")`.
  *
  * The messages of one node arrive in order, also across topics. A gap for messages from before two nodes met has no
- * exact number, and may concern topics that do not match. A node of a release without patterns causes a gap with
- * `missed: 0`.
+ * exact number, and may concern topics that do not match.
  *
  * A matching message is encoded once more for each pattern, and has to leave room for both names. `explain()` lists the
  * pattern `orders.*` as `$pattern:orders.`.

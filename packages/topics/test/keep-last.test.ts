@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
 import { topic } from "../src/index.js";

@@ -42,5 +42,5 @@ const system = await ClusterSystem.start("orders", (settings) => {
   settings.announce = false;
 });
 process.once("SIGTERM", () => void system.shutdown());
-await system.cluster.joined({ withinMs: 15_000 });
+await system.cluster.joined({ timeoutMs: 15_000 });
 console.log(String(system.spawn(Greeter)));

@@ -26,7 +26,6 @@ export class NodeServices implements SharedServices {
   readonly readinessGate: ReadinessGate;
   /** Delays a leave until the shards of the node can move. */
   readonly shardDrain: ShardDrain;
-  /** @internal */
   readonly taskDrain: TaskDrain;
   /** Paces the steps of moves that no call waits for. */
   readonly backgroundSteps: BackgroundSteps;

@@ -27,7 +27,7 @@ export class ShardTable {
   #changesUntilMerge = MERGE.changes;
 
   constructor(host: ShardHost, onCopy: (copy: Shard, original: Shard) => void) {
-    const numbers = Array.from({ length: host.type.slots }, (_, number) => number);
+    const numbers = Array.from({ length: host.type.shardCount }, (_, number) => number);
     const shared = host.protocol.askSingly && new Shard(host, 0).standFor(numbers);
     this.#host = host;
     this.#onCopy = onCopy;
@@ -37,7 +37,7 @@ export class ShardTable {
       host.type.choices();
       // Review the unused shards first, so that `LockInheritance` forgets which nodes claimed them long ago. That list
       // would keep shards from being merged that are otherwise alike.
-      host.reviewSlots([...this.distinct].filter(({ isBlank }) => isBlank));
+      host.reviewShards([...this.distinct].filter(({ isBlank }) => isBlank));
       this.#merge();
       const mayChange = (shard: Shard) => shard.restingState() === undefined || shard.inheritance?.isSteady === false;
       if ([...this.distinct].some(mayChange)) this.#timer.ringBy(now + MERGE.afterMs);

@@ -9,16 +9,12 @@ import type { StoredInstance } from "./instance/stored-instance.js";
 export interface HostedGroup {
   readonly services: ActorServices;
   readonly type: HostedType;
-  /** @internal */
   readonly hookTimeoutMs: number;
-  /** @internal */
   readonly tasks: { holdsTask(actor: string): boolean };
-  /** @internal */
   later(delayMs: number, act: () => void): void;
-  readonly slots: readonly HostedShard[];
-  /** @internal */
+  readonly shards: readonly HostedShard[];
   readonly protocol: { readonly hosts: (type: string) => Iterable<string> };
-  readonly troubles: {
+  readonly actorFailures: {
     failed(name: string, during: string, error: unknown): void;
     end(name: string, kinds: readonly "alarm"[]): void;
   };
@@ -30,11 +26,9 @@ export interface HostedType extends AlarmedType {
 
 export interface HostedShard extends AlarmedShard {
   readonly runs: boolean;
-  /** @internal */
   readonly keepsSingleton?: boolean;
-  /** @internal */
   readonly inheritance?: { readonly needsLock: boolean } | undefined;
-  readonly residents: ReadonlyMap<string, HostedActor>;
+  readonly activations: ReadonlyMap<string, HostedActor>;
 }
 
 export interface HostedActor {
@@ -43,6 +37,5 @@ export interface HostedActor {
   readonly isIdle: boolean;
   passivate(): void;
   halt(): void;
-  /** @internal */
   abandon(): void;
 }

@@ -58,7 +58,7 @@ export class InstanceLoader {
   async load(cell: ActorCell, actor: AlarmHook): Promise<StoredInstance> {
     const { alarms, group, records, shared } = this.#context;
     const { name } = cell;
-    const shard = group.type.slotOf(name);
+    const shard = group.type.shardOf(name);
     const record = await this.open(cell, this.keyOf(name), shard);
     if (record.state === null && record.alarms.length > 0) this.#warnOfUncountedMigrations(name);
     let instance: StoredInstance;
@@ -68,7 +68,7 @@ export class InstanceLoader {
       records.close(shard);
       throw this.#unreadable(name, record.id, cause);
     }
-    const entity = group.type.single === undefined ? group.slots[shard]?.residents.get(name) : undefined;
+    const entity = group.type.single === undefined ? group.shards[shard]?.activations.get(name) : undefined;
     if (entity !== undefined && shared.queue !== undefined) shared.live.add(instance, entity);
     try {
       await this.#prepare(instance, actor);
@@ -141,8 +141,7 @@ export class InstanceLoader {
     const { group, shared } = this.#context;
     if (this.#hasWarned || shared.queue === undefined || shared.migrations.length === 0) return;
     this.#hasWarned = true;
-    const what =
-      "an older release has stored alarms without the number of their migrations, so they count as up to date";
+    const what = "alarms are stored without the number of their migrations, so they count as up to date";
     group.services.node.logger.warn(group.type.about(name), what);
   }
 }

@@ -40,12 +40,10 @@ export class JobLock implements LockOwner {
     session.add(this);
   }
 
-  /** @internal */
   get host(): StorageHost | undefined {
     return this.#host?.();
   }
 
-  /** @internal */
   get isBusy(): boolean {
     return this.#context.isBusy();
   }
@@ -114,8 +112,8 @@ export class JobLock implements LockOwner {
     return "start";
   }
 
-  standAside(isAside: boolean): void {
-    if (isAside && this.#session.isRefused(this)) this.release();
+  setCordoned(isCordoned: boolean): void {
+    if (isCordoned && this.#session.isRefused(this)) this.release();
   }
 
   lost(): void {

@@ -25,31 +25,29 @@ export class TypeLocks implements LockOwner {
     this.#group = group;
     this.#isWaking = isWaking;
     this.#halting = new DeadlineTimer(group.services.node.clock, () => {
-      const actors = group.slots.flatMap((_, number) => this.#actorsOf(number));
+      const actors = group.shards.flatMap((_, number) => this.#actorsOf(number));
       for (const actor of actors) if (actor.stored?.failure !== undefined) actor.halt();
     });
   }
 
-  /** @internal */
   get host(): StorageHost | undefined {
     return this.#group.type.storage?.host?.();
   }
 
-  /** @internal */
   get needsTenure(): boolean {
-    return this.#group.slots[0]?.keepsSingleton === true;
+    return this.#group.shards[0]?.keepsSingleton === true;
   }
 
   demand(shard: number): "call" | "start" | "alarm" {
     if (this.#group.type.single !== undefined) return "start";
-    const activations = [...(this.#group.slots[shard]?.residents ?? [])];
+    const activations = [...(this.#group.shards[shard]?.activations ?? [])];
     return activations.some(([name, { cell }]) => cell.isQueried || cell.waiting > Number(this.#isWaking(name)))
       ? "call"
       : "alarm";
   }
 
-  openSlots(): number[] {
-    return this.#group.slots.map(({ isOpen }, number) => (isOpen ? number : -1)).filter((number) => number >= 0);
+  openShards(): number[] {
+    return this.#group.shards.map(({ isOpen }, number) => (isOpen ? number : -1)).filter((number) => number >= 0);
   }
 
   lost(shard: number): void {
@@ -63,19 +61,19 @@ export class TypeLocks implements LockOwner {
     }
   }
 
-  standAside(isAside: boolean): void {
-    const { services, slots: shards, type } = this.#group;
-    if (isAside) {
+  setCordoned(isCordoned: boolean): void {
+    const { services, shards, type } = this.#group;
+    if (isCordoned) {
       // Drop the instances at once, because this node cannot use its store and leaves the keys to other hosts. Streams
       // and slow methods would delay the move, and their results are lost anyway.
       for (const number of shards.keys()) this.lost(number);
       this.#halting.ringAt(services.node.clock.now() + HALT_AFTER_MS);
     }
-    type.storage?.standAside?.(isAside);
+    type.storage?.setCordoned?.(isCordoned);
   }
 
   haltLoads(): void {
-    const actors = this.#group.slots.flatMap((_, number) => this.#actorsOf(number));
+    const actors = this.#group.shards.flatMap((_, number) => this.#actorsOf(number));
     for (const actor of actors) if (actor.stored === undefined) actor.halt();
   }
 
@@ -84,6 +82,6 @@ export class TypeLocks implements LockOwner {
   }
 
   #actorsOf(shard: number): HostedActor[] {
-    return [...(this.#group.slots[shard]?.residents.values() ?? [])];
+    return [...(this.#group.shards[shard]?.activations.values() ?? [])];
   }
 }

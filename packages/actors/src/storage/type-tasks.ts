@@ -53,7 +53,7 @@ export class TypeTasks {
   }
 
   run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void {
-    const { services, troubles, type } = this.#group;
+    const { services, actorFailures, type } = this.#group;
     const { clock, logger } = services.node;
     const { name } = instance;
     const [alarm, { context, failures: attempt }] = begun;
@@ -65,7 +65,7 @@ export class TypeTasks {
       task.giveUp();
     };
     const onFailure = (err: unknown) => {
-      troubles.failed(name, "onAlarm", err);
+      actorFailures.failed(name, "onAlarm", err);
       logger.error({ ...details, err }, "onTask failed");
     };
     const onAbort = () => this.#group.later(STOP_MS, giveUpIfHung);

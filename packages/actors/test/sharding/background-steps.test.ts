@@ -1,6 +1,6 @@
 import { expect, it, vi } from "vitest";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
-import { actorsOf } from "../../src/extension.js";
+import { actorsOf } from "../../src/internal.js";
 import { BackgroundSteps } from "../../src/sharding/moves/background-steps.js";
 
 it("logs a step that throws, and runs the later ones", async () => {

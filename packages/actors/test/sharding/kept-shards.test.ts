@@ -1,4 +1,4 @@
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { expect, it, vi } from "vitest";
 import { Simulation } from "../../../testkit/test/support/simulation.js";
 import { HostDirectory } from "../../src/kinds/entities/shards/host-directory.js";

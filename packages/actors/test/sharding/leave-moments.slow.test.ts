@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { defaultSettings } from "@rollcall/cluster";
 import { withOptions } from "@rollcall/cluster/actors";
 import { describe, expect, it } from "vitest";
 import { leaveWithin } from "../../../cluster/test/sides/leave-within.js";
@@ -125,7 +126,7 @@ describe("a node that leaves", () => {
 it("the manual prints the moments of a leave", () => {
   const page = readFileSync(new URL("../../../../docs/reference/leave-limits.md", import.meta.url), "utf8");
   const handover = (part: moments.LeavePart) =>
-    moments.handoverMoments({ ...part, stepMs: moments.DEFAULT_STEP_MS, progressAt: 0, latest: 120_000 });
+    moments.handoverMoments({ ...part, stepMs: defaultSettings().leave.stepTimeoutMs, progressAt: 0, latest: 120_000 });
   const rows: Record<string, (part: moments.LeavePart) => number> = {
     "tasks are aborted": moments.tasksEnd,
     "the node leaves although a member is silent": (part) => moments.stayEnds(part, true),

@@ -32,7 +32,7 @@ it.each([NODES, 1])(
     await world.clock.advance(2_000);
 
     const claims = received.mock.calls.flatMap(([, , messages]) => messages).filter(([, { kind }]) => kind === "claim");
-    const shards = claims.reduce((sum, [, { slots }]) => sum + (slots?.length ?? 1), 0);
+    const shards = claims.reduce((sum, [, { shards }]) => sum + (shards?.length ?? 1), 0);
     expect(shards / 1_024 / (NODES - 1)).toBeLessThan(2);
   },
 );

@@ -1,6 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
-import { ReadinessGate } from "@rollcall/cluster/internal";
+import { actorsOf, ReadinessGate } from "@rollcall/cluster/internal";
 import { expect, it } from "vitest";
 import { keysUpTo } from "../support/stored-world.js";
 import { type HostOfTypes, ManyTypes, ownedShards } from "./support/many-types.js";

@@ -1,6 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import { type EntityType, entities } from "@rollcall/entities";
@@ -77,9 +77,7 @@ class World extends SimulatedCluster {
     let most = 0;
     for (let left = forMs; left > 0; left -= 50) {
       await this.clock.advance(50);
-      const stopping = groups.flatMap(({ slots: shards }) =>
-        shards.filter(({ machine }) => machine.phase === "stopping"),
-      );
+      const stopping = groups.flatMap(({ shards }) => shards.filter(({ machine }) => machine.phase === "stopping"));
       most = Math.max(most, stopping.length);
     }
     return most;
@@ -179,7 +177,7 @@ it("a late member does not make a node review each shard that it runs", async ()
   await using world = new World();
   const [{ group, types }, late] = [await world.add(), await world.add(), await world.add()];
   await world.use(types, 600);
-  const review = vi.spyOn(group, "reviewSlots");
+  const review = vi.spyOn(group, "reviewShards");
   const obey = vi.spyOn(group, "obey");
   world.pause(late.system, 2_000);
   await world.clock.advance(4_000);

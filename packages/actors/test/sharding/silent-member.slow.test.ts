@@ -1,4 +1,4 @@
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { describe, expect, it } from "vitest";
 import { leaveWithin } from "../../../cluster/test/sides/leave-within.js";
 import { unplug } from "../../../cluster/test/sides/support.js";

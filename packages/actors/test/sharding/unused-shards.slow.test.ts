@@ -29,9 +29,9 @@ class World extends SimulatedCluster {
   }
 
   /** The highest number of slot objects that a running node has for a type. */
-  get slots(): number {
+  get shards(): number {
     const groups = this.#hosted.mock.results.map(({ value }) => value as ShardGroup);
-    return Math.max(...groups.map(({ isStopped, slots: shards }) => (isStopped ? 0 : new Set(shards).size)));
+    return Math.max(...groups.map(({ isStopped, shards }) => (isStopped ? 0 : new Set(shards).size)));
   }
 
   get messages() {
@@ -56,7 +56,7 @@ it("an unused type has one slot for each host, and moves with a few messages", a
   await world.clock.settle(system.shutdown());
   await world.clock.advance(40_000);
   // The shards that a node has got at different times have different fences.
-  expect(world.slots).toBeLessThanOrEqual(4);
+  expect(world.shards).toBeLessThanOrEqual(4);
   expect(world.messages.flat().length).toBeLessThan(80);
 });
 
@@ -66,7 +66,7 @@ it("twelve nodes that begin to host a type together do not split it into single 
   await world.clock.advance(8_000);
   for (const system of world.running) entities(system).host("counter", { actor: Counter, store: true });
   await world.clock.advance(2_000);
-  expect(world.slots).toBeLessThan(200);
+  expect(world.shards).toBeLessThan(200);
 });
 
 it("shards share again when their entities have stopped, and keep their values and the order of their fences", async () => {
@@ -83,9 +83,9 @@ it("shards share again when their entities have stopped, and keep their values a
     };
     await checkFences();
     expect(new Set(await world.callAll(counters, 300))).toEqual(new Set([round + 1]));
-    expect(world.slots).toBeGreaterThan(100);
+    expect(world.shards).toBeGreaterThan(100);
     await world.clock.advance(60_000);
-    expect(world.slots).toBeLessThan(10);
+    expect(world.shards).toBeLessThan(10);
     if (end === "kill") world.kill(system);
     else await world.clock.settle(system.shutdown());
     await world.clock.advance(5_000);
@@ -109,7 +109,7 @@ it("shards with entities move a few at a time", async () => {
   await using world = new World();
   await world.callAll((await world.add()).counters, 300);
   await world.add();
-  const singles = world.messages.map((batch) => batch.filter((each) => each.kind === "claim" && !each.slots).length);
+  const singles = world.messages.map((batch) => batch.filter((each) => each.kind === "claim" && !each.shards).length);
   expect(singles.reduce((sum, each) => sum + each)).toBeGreaterThan(90);
   expect(Math.max(...singles)).toBeLessThanOrEqual(6);
 });
@@ -134,5 +134,5 @@ it("a fixed number of workers has slots only for those workers", async () => {
   await using world = new World();
   workers(await world.start()).host("worker", { actor: Worker, count: 8 });
   await world.clock.advance(40_000);
-  expect(world.slots).toBe(9);
+  expect(world.shards).toBe(9);
 });

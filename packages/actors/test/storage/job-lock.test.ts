@@ -51,7 +51,7 @@ it("a job gives its slot up when the store of its node is refused", async () => 
   const { clock, lock, session } = job();
   await lock.hold();
   session.isRefused.mockReturnValue(true);
-  lock.standAside(true);
+  lock.setCordoned(true);
   await clock.advance(1);
   expect(session.release).toHaveBeenCalledOnce();
 });

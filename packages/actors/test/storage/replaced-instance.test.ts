@@ -23,7 +23,7 @@ function grant(storage: ActorStorage): void {
 
 const contentOf = (storage: ActorStorage) => [storage.get("token"), storage.getAlarm("charge")];
 
-/** What a node of an earlier release does, which knows nothing of tenure. */
+/** What a program does that loads a record without a tenure. */
 function grantElsewhere(world: StoredWorld, token = "first", at = LATER): Promise<void> {
   return world.plant("a", JSON.stringify({ format: 1, migrations: 0, values: { token } }), [{ name: "charge", at }]);
 }

@@ -18,7 +18,7 @@ const types = [
 const newWorld = () =>
   new StoredWorld({ idleMs: 1_000 }, { configure: ({ actors }) => void Object.assign(actors, { types }) });
 
-/** Written by the first release with a store. Never change the file: every later version has to open it. */
+/** Written by commit c6e39c23. Never change the file: every later version has to open it. */
 const FORMAT_1 = readFileSync(new URL("format-1.txt", import.meta.url), "utf8").trim();
 
 const VALUES: Record<string, unknown> = {

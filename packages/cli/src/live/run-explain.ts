@@ -1,8 +1,7 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
-import { describeProtection, type Finding, findAll } from "@rollcall/management/findings";
-import { codesOf } from "@rollcall/management/internal";
+import { codesOf, describeProtection, type Finding, findAll } from "@rollcall/management/internal";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";

@@ -1,8 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
-import { findAll } from "@rollcall/management/findings";
-import { processText, spareNotes } from "@rollcall/management/internal";
+import { findAll, processText, spareNotes } from "@rollcall/management/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { columns, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";

@@ -268,6 +268,8 @@ describe("formatExplanation", () => {
       tls: {
         certificate,
         authorities: [],
+        authorityCount: 0,
+        chain: [],
         mutual: true,
         minVersion: "TLSv1.3",
         reloads: 1,

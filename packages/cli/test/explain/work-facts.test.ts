@@ -30,7 +30,9 @@ it("an explanation shows the commits and the trouble of stores, and overdue alar
   const explanation = node.cluster.explain();
   const refusals = { fenced: 2, tooLarge: 1, congested: 0, unreadable: 0 };
   const figures = { loads: 9, commits: 4, writes: 8, bytes: 1_200, commitMs: 10, failures: 1, waiting: 3 };
-  const stores = [{ ...figures, name: "postgres(shop)", refusals, problem: "no\n\u001bconnection" }];
+  const stores = [
+    { ...figures, name: "postgres(shop)", tenure: "held" as const, refusals, problem: "no\n\u001bconnection" },
+  ];
   const alarms = [{ type: "cart", fired: 5, failed: 1, overdue: 2, overdueMs: 7_000 }];
   const actors = explanation.actors && { ...explanation.actors, storage: { stores, alarms } };
 

@@ -38,7 +38,11 @@ describe("rollcall explain", () => {
   });
 
   it("names listed addresses that have not joined in its verdict, and still exits with 0", async () => {
-    const unreached = { addresses: ["10.0.0.8:7001", "10.0.0.8:7002"], message: "Each attempt has failed." };
+    const unreached = {
+      addresses: ["10.0.0.8:7001", "10.0.0.8:7002"],
+      message: "Each attempt has failed.",
+      advice: "check the firewall",
+    };
     const { code, out } = await explainWith(() => ({ unreached }));
     const verdict = "The cluster works now, but 10.0.0.8:7001 and 10.0.0.8:7002 are listed, and have not joined.";
     expect([code, out.replaceAll(/\s+/g, " ")]).toEqual([0, expect.stringContaining(verdict)]);

@@ -29,17 +29,15 @@ describe("rollcall top", () => {
     expect(terminal.stdin.listenerCount("data")).toBe(0);
   });
 
-  it("names the node on which a method fails, and leaves out the reads of streams", () => {
+  it("names the node on which a method fails", () => {
     const method = { actorClass: "Stock", method: "reserve", calls: 5, errors: 4, meanMs: 2, maxMs: 9 };
-    const read = { ...method, actorClass: "StreamSource", method: "read", errors: 0 };
     const of = (...methods: (typeof method)[]) => ({ sinceMs: 60_000, minutes: [], methods });
     const nodes = [
-      { node: "orders@10.0.0.7:7337#1", calls: of({ ...method, errors: 0 }, read), madeCalls: of(method) },
+      { node: "orders@10.0.0.7:7337#1", calls: of({ ...method, errors: 0 }), madeCalls: of(method) },
       { node: "orders@10.0.0.8:7337#2", calls: of(method), madeCalls: of() },
     ];
     const lines = nodesText({ leftOut: 0, nodes }, new Date(), 80, plainPalette);
     expect(lines).toContain("Stock.reserve has failed on 10.0.0.8:7337 (4 of 5 calls).");
-    expect(lines.join()).not.toContain("StreamSource");
   });
 
   it("adds up the calls of all nodes, and names those that do not answer", () => {

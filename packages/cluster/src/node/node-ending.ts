@@ -106,7 +106,7 @@ export class NodeEnding {
     this.#onDown?.cancel();
     this.#onBegin();
     const mayWait = reason === "left" && !this.#node.stopping.isDevelopment;
-    const tasks = mayWait ? actors.running?.finishTasks?.(deadline) : undefined;
+    const tasks = mayWait ? actors.running?.finishTasks(deadline) : undefined;
     if (tasks !== undefined) await tasks;
     const withinMs = Math.max(0, deadline - this.#clock.now());
     const waitMs = Math.min(stepTimeoutMs, SHARE_OF_A_WAIT * withinMs);
@@ -119,11 +119,11 @@ export class NodeEnding {
     const withdrawn = this.#bounded("the announcement of settings.discovery", waitMs, () => announcement.withdraw());
     await Promise.all([withdrawn, scheduler.stop()]);
     sharedAddress.stop();
-    await actors.running?.untilMovable?.(actorsEndAt);
-    if (actorsEndAt < Infinity) await actors.running?.beforeLeaving?.(actorsEndAt);
+    await actors.running?.untilMovable(actorsEndAt);
+    if (actorsEndAt < Infinity) await actors.running?.beforeLeaving(actorsEndAt);
     const leaveActors = async (onProgress: () => void, latest: number) =>
       actors.running?.leave(onProgress, actorsEndAt, stepTimeoutMs, latest);
-    const onStall = () => actors.running?.stalled?.() ?? false;
+    const onStall = () => actors.running?.stalled() ?? false;
     const windUp = () =>
       this.#bounded("the last responses of actors", stepTimeoutMs, leaveActors, onStall, actorsEndAt);
     if (settings.client) await windUp();
@@ -141,7 +141,7 @@ export class NodeEnding {
     await this.#bounded("connections, or the release of leases", waitMs, release);
     if (backend !== undefined) await this.#bounded("settings.backend", waitMs, () => this.#closeBackend());
     this.#logger.info({ node: self.toString(), reason }, "shut down");
-    const lostStates = actors.running?.handover?.lostStates ?? 0;
+    const lostStates = actors.running?.handover.lostStates ?? 0;
     this.#termination.resolve(lostStates > 0 ? { reason, lostStates } : { reason });
   }
 
@@ -166,7 +166,7 @@ export class NodeEnding {
     onStall = () => false,
     deadline = Infinity,
   ): Promise<boolean> {
-    const longestHookMs = this.#node.actors.running?.handover?.longestHookMs ?? 0;
+    const longestHookMs = this.#node.actors.running?.handover.longestHookMs ?? 0;
     const latest =
       deadline < Infinity ? deadline : this.#clock.now() + Math.max(LONGEST_STEP * withinMs, longestHookMs);
     return new Promise((resolve) => {

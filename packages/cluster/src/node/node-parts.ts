@@ -1,4 +1,4 @@
-import type { ActorHost } from "@rollcall/actors/host";
+import type { ActorHost } from "@rollcall/actors/host/internal";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
 import type { ClusterShell, UniqueNode } from "@rollcall/membership";
 import type { FatalLossWatch, nodeSituation } from "@rollcall/membership/internal";

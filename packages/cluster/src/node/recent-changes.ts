@@ -10,7 +10,7 @@ export interface RecentChange {
   /** The new status of the member, its new reachability, or that it leads from then on. */
   readonly change: MemberStatus | Reachability | "leading";
   /**
-   * Why the member is `down` or `unreachable`. Absent if this node first saw it as down, and in reports of older nodes.
+   * Why the member is `down` or `unreachable`. Absent if this node first saw it as down.
    *
    * - `left`: it has left gracefully
    * - `ended`: its address refused connections, or another process answered there

@@ -179,7 +179,7 @@ describe("a cluster that does not exist yet", () => {
     expect(a.cluster.explain().situation.message).toContain("3 of 4 members");
     expect(seen(d)).toBe("1 joining, 2 joining, 3 joining, 4 joining");
     await world.restart(c).then((again) => world.join([again], a));
-    await world.clock.settle(a.cluster.waitFor({ atLeast: 4, withinMs: 10_000 }));
+    await world.clock.settle(a.cluster.waitFor({ atLeast: 4, timeoutMs: 10_000 }));
   });
 });
 

@@ -131,7 +131,7 @@ describe("members that leave", () => {
     const gone = systems[at] as ClusterSystem;
     const others = systems.filter((system) => system !== gone) as [ClusterSystem, ClusterSystem];
     const events = others.map(record);
-    const downs = others.map(({ cluster }) => cluster.waitFor([gone.cluster.self], "down", { withinMs: 5_000 }));
+    const downs = others.map(({ cluster }) => cluster.waitFor([gone.cluster.self], "down", { timeoutMs: 5_000 }));
     WAYS[way]?.(gone, others[1]);
     await world.clock.settle(Promise.all(downs));
     await world.united(others);

@@ -17,7 +17,7 @@ describe("a host name with several spellings", () => {
     const b = await world.start({ host: other });
     expect(b.cluster.self.host).toBe(host);
     await world.clock.settle(a.cluster.join(write(again)));
-    const up = a.cluster.joined(write(other), { withinMs: 5_000 });
+    const up = a.cluster.joined(write(other), { timeoutMs: 5_000 });
     expect((await world.clock.settle(up)).node.id).toBe(b.cluster.self.id);
     expect(a.cluster.membership.at({ host: again, port: 7337 })?.node.id).toBe(b.cluster.self.id);
 

@@ -13,7 +13,7 @@ describe("waiting for a cluster", () => {
   it("joined() resolves at the moment when this node is up", async () => {
     await using world = new Simulation();
     const [a, b] = await world.startMany(2);
-    const joined = a.cluster.joined({ withinMs: 10_000 });
+    const joined = a.cluster.joined({ timeoutMs: 10_000 });
     let upAt = 0;
     const member = joined.then((up) => {
       upAt = world.clock.now();
@@ -31,8 +31,8 @@ describe("waiting for a cluster", () => {
     const [a, b] = await world.startMany(2);
     const { self } = b.cluster;
     const waits = [
-      a.cluster.joined(self, { withinMs: 5_000 }),
-      a.cluster.joined({ host: self.host, port: self.port }, { withinMs: 5_000 }),
+      a.cluster.joined(self, { timeoutMs: 5_000 }),
+      a.cluster.joined({ host: self.host, port: self.port }, { timeoutMs: 5_000 }),
       a.cluster.waitFor([a.cluster.self, self], "up").then((members) => members[1]),
     ];
     await world.join([b], a);
@@ -46,7 +46,7 @@ describe("waiting for a cluster", () => {
     const [a, b, c] = await world.form(3);
     const { host, port } = c.cluster.self;
     a.cluster.down(c.cluster.self);
-    const next = a.cluster.joined({ host, port }, { withinMs: 10_000 });
+    const next = a.cluster.joined({ host, port }, { timeoutMs: 10_000 });
     const again = await world.restart(c);
     await world.join([again], b);
     expect((await world.clock.settle(next)).node.id).toBe(again.cluster.self.id);
@@ -71,8 +71,8 @@ describe("waiting for a cluster", () => {
       await using world = new Simulation();
       const [a, b, c] = await world.form(3);
       const { self } = c.cluster;
-      const byIncarnation = a.cluster.waitFor([self], status, { withinMs: 5_000 });
-      const byAddress = b.cluster.waitFor([{ host: self.host, port: self.port }], status, { withinMs: 5_000 });
+      const byIncarnation = a.cluster.waitFor([self], status, { timeoutMs: 5_000 });
+      const byAddress = b.cluster.waitFor([{ host: self.host, port: self.port }], status, { timeoutMs: 5_000 });
       await world.clock.settle(c.shutdown());
       for (const [member] of await world.clock.settle(Promise.all([byIncarnation, byAddress]))) {
         expect(member?.node.id).toBe(self.id);
@@ -83,7 +83,7 @@ describe("waiting for a cluster", () => {
   it("a wait that times out names the members that were seen, and why there are no more", async () => {
     await using world = new Simulation();
     const [a] = await world.startMany(1);
-    const alone = errorOf(a.cluster.joined({ withinMs: 700 }));
+    const alone = errorOf(a.cluster.joined({ timeoutMs: 700 }));
     expect(await world.clock.settle(alone)).toMatchObject({ code: "WAIT_TIMED_OUT" });
     expect(String(await alone)).toMatch(
       /700 ms.*10\.0\.0\.1:7337 up.*Seen: 10\.0\.0\.1:7337 joining\. No other member/,
@@ -93,10 +93,10 @@ describe("waiting for a cluster", () => {
     const [b] = await world.startMany(1);
     await world.join([b], a);
     await world.united([a, b]);
-    const three = errorOf(a.cluster.waitFor({ atLeast: 3, withinMs: 100 }));
+    const three = errorOf(a.cluster.waitFor({ atLeast: 3, timeoutMs: 100 }));
     await world.clock.settle(three);
     expect(String(await three)).toMatch(/2 of 3 members are up.*10\.0\.0\.1:7337 up, 10\.0\.0\.2:7337 up/);
-    const absent = errorOf(a.cluster.waitFor([{ host: "10.0.0.9", port: 7337 }], "up", { withinMs: 100 }));
+    const absent = errorOf(a.cluster.waitFor([{ host: "10.0.0.9", port: 7337 }], "up", { timeoutMs: 100 }));
     await world.clock.settle(absent);
     expect(String(await absent)).toMatch(/10\.0\.0\.9:7337 up\. Seen: [^S]*up\.$/);
   });
@@ -106,7 +106,7 @@ describe("waiting for a cluster", () => {
     const [a] = await world.startMany(1);
     const outsider = await world.start({ system: "another" });
     outsider.cluster.join(a.cluster.self.address).catch(() => {});
-    const late = errorOf(outsider.cluster.joined({ withinMs: 1_000 }));
+    const late = errorOf(outsider.cluster.joined({ timeoutMs: 1_000 }));
     await world.clock.settle(late);
     expect(String(await late)).toMatch(
       /No other member is known yet\. 1 of 1 endpoint failed; one rejected this node: .*WRONG_SYSTEM/,
@@ -126,14 +126,15 @@ describe("waiting for a cluster", () => {
   it.each<[string, (cluster: Untyped) => unknown, RegExp]>([
     ["an unknown status", ({ waitFor, self }) => waitFor([self], "upp"), /status is "upp".*joining, up/],
     ["an unknown status, for several nodes", ({ waitFor }) => waitFor({ atLeast: 1, status: "Up" }), /status is "Up"/],
-    ["a misspelt option", ({ waitFor }) => waitFor({ atleast: 2 }), /waitFor: atLeast is undefined/],
+    ["a misspelt option", ({ waitFor }) => waitFor({ atleast: 2 }), /has no option atleast.*Did you mean atLeast/],
+    ["an unknown time limit", ({ joined }) => joined({ withinMs: 100 }), /has no option withinMs; it has timeoutMs/],
     ["an invalid number", ({ waitFor }) => waitFor({ atLeast: "2" }), /waitFor: atLeast is "2"/],
     [
       "an invalid time",
-      ({ joined }) => joined({ withinMs: "1s" }),
-      /withinMs is "1s"; it has to be a number of milliseconds/,
+      ({ joined }) => joined({ timeoutMs: "1s" }),
+      /timeoutMs is "1s"; it has to be a number of milliseconds/,
     ],
-    ["not a number", ({ joined }) => joined({ withinMs: Number.NaN }), /withinMs is NaN/],
+    ["not a number", ({ joined }) => joined({ timeoutMs: Number.NaN }), /timeoutMs is NaN/],
     ["an invalid address", ({ joined }) => joined("10.0.0.9"), /10\.0\.0\.9/],
     [
       "no node",

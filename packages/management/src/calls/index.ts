@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/actors";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { wallTime } from "@rollcall/core";
 import { CallRecorder } from "./call-recorder.js";
 

@@ -1,4 +1,4 @@
-import type { CallFigures, MethodFigures, MinuteFigures, NodeReport } from "../reports.js";
+import type { MethodFigures, MinuteFigures } from "../reports.js";
 import type { ClusterReport } from "./cluster-report.js";
 
 /**
@@ -17,13 +17,9 @@ export interface CallSummary {
 }
 
 const MINUTE_MS = 60_000;
-/** Its calls collect the reports. */
-const OWN_ACTOR = "ManagementActor";
-/** Its calls wait for the next values of streams. Only older nodes report them. */
-const STREAM_ACTOR = "StreamSource";
 
 export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): CallSummary {
-  const figures = reports.flatMap((report) => outcomesOf(report) ?? []);
+  const figures = reports.flatMap((report) => report.madeCalls ?? []);
   const minutes = sumMinutes(figures.flatMap((each) => each.minutes));
   const handled = byMethod(reports.flatMap(({ calls }) => calls?.methods ?? []));
   const made = byMethod(figures.flatMap((each) => each.methods).map((each) => withClass(each, handled)));
@@ -40,11 +36,6 @@ export function summariseCalls({ reports }: Pick<ClusterReport, "reports">): Cal
   };
 }
 
-/** What the callers on a node got. Older releases report only what their actors have handled. */
-export function outcomesOf({ calls, madeCalls }: NodeReport): CallFigures | undefined {
-  return madeCalls ?? calls;
-}
-
 /** A caller may not have the class of an actor. Its calls would then count twice: as made, and as handled. */
 function withClass(made: MethodFigures, handled: ReadonlyMap<string, MethodFigures>): MethodFigures {
   if (made.actorClass !== "unknown") return made;
@@ -52,15 +43,8 @@ function withClass(made: MethodFigures, handled: ReadonlyMap<string, MethodFigur
   return only === undefined || other !== undefined ? made : { ...made, actorClass: only.actorClass };
 }
 
-/** The reads of streams count only if generators throw, and their time is no latency. */
-function withoutInternals(figures: MethodFigures): MethodFigures[] {
-  if (figures.actorClass === STREAM_ACTOR) return figures.errors > 0 ? [{ ...figures, meanMs: 0, maxMs: 0 }] : [];
-  return figures.actorClass === OWN_ACTOR ? [] : [figures];
-}
-
 function byMethod(figures: readonly MethodFigures[]): Map<string, MethodFigures> {
-  const all = figures.flatMap(withoutInternals);
-  const groups = Map.groupBy(all, ({ actorClass, method }) => `${actorClass}.${method}`);
+  const groups = Map.groupBy(figures, ({ actorClass, method }) => `${actorClass}.${method}`);
   return new Map(Array.from(groups, ([name, same]) => [name, sumMethod(same)]));
 }
 

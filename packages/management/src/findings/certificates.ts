@@ -86,9 +86,9 @@ function distrusted(nodes: readonly TlsNode[]): Finding[] {
   ];
 }
 
-/** True in doubt: long lists of CAs are shortened, and nodes of older releases report too little. */
+/** True in doubt: long lists of CAs are shortened. */
 function mayTrust({ authorities, authorityCount }: TlsNode, { certificate, chain }: TlsNode): boolean {
-  if (chain === undefined || authorities.length !== authorityCount) return true;
+  if (authorities.length !== authorityCount) return true;
   const last = chain.at(-1) ?? certificate;
   const isInChain = ({ subject, keyFingerprint }: CertificateExplanation) =>
     [certificate, ...chain].some((each) => each.subject === subject && each.keyFingerprint === keyFingerprint);

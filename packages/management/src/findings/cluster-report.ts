@@ -11,9 +11,9 @@ export type Severity = "critical" | "warning" | "notice";
 export const SEVERITIES: readonly Severity[] = ["critical", "warning", "notice"];
 
 /** Something that the engineer on call should know. */
-export interface PublicFinding {
-  /** Stays the same in later releases, unlike the sentences. Each finding of `findAll` has a code. */
-  readonly code?: FindingCode;
+export interface Finding {
+  /** Stays the same in later releases, unlike the sentences. */
+  readonly code: FindingCode;
   /** The codes of further findings that this one stands for, such as the effects of an outage. */
   readonly includes?: readonly FindingCode[];
   readonly severity: Severity;
@@ -25,11 +25,6 @@ export interface PublicFinding {
   /** The entity that it is about, and the command that shows it. */
   readonly entity?: { readonly type: string; readonly key: string };
   readonly command?: string;
-}
-
-/** A finding of Rollcall itself. Only those that programs make can lack a code. */
-export interface Finding extends PublicFinding {
-  readonly code: FindingCode;
 }
 
 /** The cluster as one node reports it. */

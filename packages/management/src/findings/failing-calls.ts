@@ -6,13 +6,10 @@ import { firstFindings } from "./excerpts.js";
 import { failingNodesText } from "./failing-nodes.js";
 import { about, findTroubles, type TroubledKeys, troubleFinding } from "./keys.js";
 import type { RelatedFinding, Service } from "./outages.js";
-import { duration, enumerate, percent } from "./text.js";
+import { duration, enumerate } from "./text.js";
 
 /** Calls count as failing for so long after a failure; and for longer if it was the last call. In milliseconds. */
 const FAILING_MS = { busy: 10_000, quiet: 120_000 };
-/** For nodes of older releases, which report neither what their callers got nor when. */
-const FEW_ERRORS = 10;
-const ERROR_SHARE = 0.05;
 
 const STORE_CODES = ["STORE_UNAVAILABLE", "NOT_CONFIRMED"];
 const LATE_CODES = ["TIMED_OUT", "MAILBOX_FULL"];
@@ -56,7 +53,6 @@ export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
     ...firstFindings(ofKeys, "More keys have trouble.", "rollcall keys lists those whose calls fail."),
     ...Array.from(byCode.values(), (same) => failingCalls(same, clusterReport)),
     ...(failing.length === 0 ? pastFailures(all) : []),
-    ...handledByOlderNodes(clusterReport),
   ];
 }
 
@@ -117,27 +113,6 @@ function shareOf(failures: readonly Failure[]): string {
   const codes = (some: readonly CallFailure[]) => new Set(some.map(({ code }) => code)).size;
   const scope = codes(methods.flatMap((method) => method.failures ?? [])) > codes(failures) ? ", with any code" : "";
   return `Failed calls to ${names} in the last minutes${scope}: ${grouped(errors ?? 0)} of ${grouped(calls ?? 0)}.`;
-}
-
-function handledByOlderNodes(clusterReport: ClusterReport): Finding[] {
-  const reports = clusterReport.reports.filter(({ madeCalls }) => madeCalls === undefined);
-  const { minutes, methods } = summariseCalls({ ...clusterReport, reports });
-  const recent = minutes.slice(-2);
-  const calls = recent.reduce((sum, minute) => sum + minute.calls, 0);
-  const errors = recent.reduce((sum, minute) => sum + minute.errors, 0);
-  if (errors < FEW_ERRORS || errors < ERROR_SHARE * calls) return [];
-  const worst = methods.filter((method) => method.errors > 0).map(nameOf);
-  const what = `Many calls fail, most of them to ${enumerate(worst.slice(0, 2))}.`;
-  const more = `${percent(errors, calls)} of the latest calls: ${grouped(errors)} of ${grouped(calls)}.`;
-  return [
-    {
-      code: "METHODS_THROWING",
-      severity: "warning",
-      what,
-      todo: "Read the log of the nodes that run these actors.",
-      more,
-    },
-  ];
 }
 
 function nameOf({ actorClass, method }: MethodFigures): string {

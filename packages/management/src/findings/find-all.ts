@@ -1,7 +1,7 @@
 import { addressOf } from "@rollcall/core/internal";
 import { BRIDGE_ADVICE } from "./advice.js";
 import { certificateFindings } from "./certificates.js";
-import { type ClusterReport, type Finding, type PublicFinding, SEVERITIES } from "./cluster-report.js";
+import { type ClusterReport, type Finding, SEVERITIES } from "./cluster-report.js";
 import { entityFindings } from "./entities.js";
 import { callFindings } from "./failing-calls.js";
 import { jobFindings } from "./jobs.js";
@@ -26,7 +26,7 @@ import { turnedOffFindings } from "./turned-off.js";
 import { workerFindings } from "./workers.js";
 
 /** Everything that needs attention. The first one is the answer to "what is wrong". */
-export function findAll(clusterReport: ClusterReport): PublicFinding[] {
+export function findAll(clusterReport: ClusterReport): Finding[] {
   const ended = ownEnd(clusterReport);
   if (ended !== undefined) return [ended];
   const found = [

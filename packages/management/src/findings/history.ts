@@ -33,15 +33,8 @@ export function historyOf({ reports }: ClusterReport): readonly PastChange[] {
 
 /** Why a node is down or unreachable, by the best evidence of all members. Undefined if no member has seen that. */
 export function causeOf({ reports }: ClusterReport, node: string): Cause | undefined {
-  const known = reports.map((report) => {
-    const changes = changesOf(report).filter((each) => each.node === node && each.change !== "leading");
-    const [latest, before] = changes.filter(({ change }) => change !== "removed");
-    if (latest?.cause !== undefined) return latest.cause;
-    // Nodes of earlier versions report no cause.
-    if (latest?.change !== "down" || before === undefined) return undefined;
-    if (changes.some(({ change }) => change === "leaving")) return "left";
-    return before.change === "unreachable" ? "silent" : "downed";
-  });
+  const isAbout = (each: RecentChange) => each.node === node && each.change !== "leading" && each.change !== "removed";
+  const known = reports.map((report) => changesOf(report).find(isAbout)?.cause);
   return CAUSES.find((cause) => known.includes(cause));
 }
 
@@ -55,7 +48,7 @@ export function isUnsettled({ reports }: ClusterReport): boolean {
   );
 }
 
-/** Newest first. Nodes of earlier versions report none. */
+/** Newest first. */
 export function changesOf(report: NodeReport | undefined): readonly RecentChange[] {
   return report?.explanation?.changes ?? [];
 }

@@ -160,19 +160,15 @@ function unreached(clusterReport: ClusterReport): Finding[] {
   ];
   const all = reports.flatMap(({ explanation }) => explanation?.unreached ?? []);
   const addresses = [...new Set(all.flatMap(({ addresses }) => addresses)).difference(new Set(known))].sort();
-  if (addresses.length === 0) return [];
   const first = all.find((each) => each.addresses.includes(addresses[0] as string));
+  if (first === undefined) return [];
   return [
     {
       code: "LISTED_NOT_JOINED",
       severity: "notice",
       what: `${enumerate(addresses)} ${addresses.length === 1 ? "is listed, and has" : "are listed, and have"} not joined.`,
-      // Nodes of earlier releases give no advice.
-      todo: sentence(
-        first?.advice ??
-          "if other nodes run there, they may have formed a second cluster: correct what the reason says. If they are unused, or further addresses of members, nothing is wrong",
-      ),
-      more: first?.message,
+      todo: sentence(first.advice),
+      more: first.message,
     },
   ];
 }

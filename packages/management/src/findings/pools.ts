@@ -5,8 +5,7 @@ import { extensionsOf } from "./reported.js";
 /** One pool, as all members that call it report it. */
 export interface PoolSummary {
   readonly key: string;
-  /** Undefined if only nodes of older releases call the pool. */
-  readonly actors: number | undefined;
+  readonly actors: number;
   readonly callers: number;
   readonly callsInFlight: number;
   readonly waitingCalls: number;
@@ -24,13 +23,11 @@ export function findPools({ reports }: ClusterReport): PoolSummary[] {
   const pools = Array.from(
     Map.groupBy(all, ({ key }) => key),
     ([key, same]) => {
-      const sum = (field: "callsInFlight" | "waitingCalls") =>
-        same.reduce((total, each) => total + (each[field] ?? 0), 0);
-      const sizes = same.flatMap(({ actors }) => actors ?? []);
+      const sum = (field: "callsInFlight" | "waitingCalls") => same.reduce((total, each) => total + each[field], 0);
       const byActor = new Map(same.flatMap(({ leftOut }) => leftOut).map((each) => [each.actor, each]));
       return {
         key,
-        actors: sizes.length === 0 ? undefined : Math.max(...sizes),
+        actors: Math.max(...same.map(({ actors }) => actors)),
         callers: same.length,
         callsInFlight: sum("callsInFlight"),
         waitingCalls: sum("waitingCalls"),

@@ -43,8 +43,7 @@ function rowOf(
   // Reports of large clusters leave out members that are up and reachable.
   const isCut = failureDetector.members >= members.size;
   const suspects = new Set(failureDetector.doubts.map(({ id }) => id));
-  // Nodes of earlier versions do not report the indirect ones.
-  const unanswered = new Set([...(failureDetector.indirect ?? []), ...silent]);
+  const unanswered = new Set([...failureDetector.indirect, ...silent]);
   return nodes.map((node) => {
     if (node === observer) return "self";
     const { status, reachability } = members.get(node) ?? {};

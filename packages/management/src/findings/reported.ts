@@ -11,7 +11,7 @@ export function jobsOf(explanation: ClusterExplanation | undefined): readonly Sc
   return Array.isArray(jobs) ? jobs : [];
 }
 
-/** Nodes of older releases report no totals. */
+/** Empty if the node uses no topics. */
 export function topicsOf(explanation: ClusterExplanation | undefined): Partial<TopicsExplanation> {
   return extensionsOf(explanation).topics ?? {};
 }

@@ -7,7 +7,7 @@ import { clockTime, duration, enumerate } from "./text.js";
 interface Spare {
   readonly node: string;
   readonly types: readonly string[];
-  /** When it has a share of all these types at the latest. Undefined for a node of an older release. */
+  /** When it has a share of all these types at the latest. Undefined if it waits without a time limit. */
   readonly end: { readonly at: number; readonly inMs: number } | undefined;
 }
 

@@ -6,8 +6,11 @@ import { about, findTroubles, keyTitle } from "./keys.js";
 import type { RelatedFinding } from "./outages.js";
 import { duration, enumerate } from "./text.js";
 
+/** What can be added up over several nodes. */
+export type StoreTotals = Omit<StoreExplanation, "tenure">;
+
 /** The sums of all members for one store. */
-export interface StoreSummary extends StoreExplanation {
+export interface StoreSummary extends StoreTotals {
   /** Addresses of the nodes whose last request has failed. */
   readonly failsOn: readonly string[];
 }
@@ -19,7 +22,7 @@ export interface AlarmsSummary extends AlarmsExplanation {
 }
 
 /** Adds up the entries of one store: those of several nodes, or of several objects with the same name. */
-export function sumStores(name: string, entries: readonly StoreExplanation[]): StoreExplanation {
+export function sumStores(name: string, entries: readonly StoreExplanation[]): StoreTotals {
   const refusals = sums(entries.map(({ refusals }) => refusals));
   const problem = entries.map((entry) => entry.problem ?? entry.mismatch).find((each) => each !== undefined);
   return { ...sums(entries), name, refusals, problem };
@@ -45,13 +48,13 @@ function sums<Entry extends object>(entries: readonly Entry[]): Numbers<Entry> {
 }
 
 /** The number of refusals by reason, whose words are joined by the separator. */
-export function refusalsOf({ refusals }: StoreExplanation, separator: string): [reason: string, number][] {
+export function refusalsOf({ refusals }: StoreTotals, separator: string): [reason: string, number][] {
   const words = (name: string) => name.replace(/[A-Z]/g, (letter) => separator + letter.toLowerCase());
   return Object.entries(refusals).map(([name, number]) => [words(name), number]);
 }
 
 /** `2 fenced, 1 too large`. Empty without refusals. */
-export function refusalsText(store: StoreExplanation): string {
+export function refusalsText(store: StoreTotals): string {
   const some = refusalsOf(store, " ").filter(([, number]) => number > 0);
   return some.map(([reason, number]) => `${grouped(number)} ${reason}`).join(", ");
 }

@@ -1,6 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { type ActorServices, actorsOf } from "@rollcall/cluster/extension";
-import { type ReadinessChecks, ReadinessGate } from "@rollcall/cluster/internal";
+import { type ActorServices, actorsOf, type ReadinessChecks, ReadinessGate } from "@rollcall/cluster/internal";
 import { detached, sleep } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import type { CheckReport } from "../reports.js";

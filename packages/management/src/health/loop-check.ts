@@ -1,6 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
-import { needsRelief } from "@rollcall/cluster/internal";
+import { actorsOf, needsRelief } from "@rollcall/cluster/internal";
 import type { CheckReport } from "../reports.js";
 
 /**

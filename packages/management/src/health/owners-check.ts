@@ -1,6 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
-import { ownersReachable } from "@rollcall/cluster/internal";
+import { actorsOf, ownersReachable } from "@rollcall/cluster/internal";
 import { detached, sleep, systemClock } from "@rollcall/core";
 import type { CheckReport } from "../reports.js";
 

@@ -1,5 +1,5 @@
 import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { callSafely, withoutSecrets } from "@rollcall/core/internal";
 import { endSignalOf } from "../end-signal.js";

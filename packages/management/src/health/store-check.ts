@@ -1,6 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/extension";
-import { NodeStorage } from "@rollcall/cluster/internal";
+import { actorsOf, NodeStorage } from "@rollcall/cluster/internal";
 import { withoutSecrets } from "@rollcall/core/internal";
 import type { CheckReport } from "../reports.js";
 

@@ -1,6 +1,6 @@
-import type { AlarmsExplanation, StoreExplanation, StuckSend, TasksExplanation } from "@rollcall/cluster/actors";
+import type { AlarmsExplanation, StuckSend, TasksExplanation } from "@rollcall/cluster/actors";
 import { excerpt } from "@rollcall/core/internal";
-import { refusalsOf, sumAlarms, sumStores } from "../findings/storage.js";
+import { refusalsOf, type StoreTotals, sumAlarms, sumStores } from "../findings/storage.js";
 import { sumTasks } from "../findings/tasks.js";
 import { byLabel, type MetricDefinition, type Reading, type Sample, single } from "./definition.js";
 
@@ -135,7 +135,7 @@ export const STORAGE_METRICS: readonly MetricDefinition[] = [
   },
 ];
 
-function byStore(read: (store: StoreExplanation) => readonly Sample[]): MetricDefinition["read"] {
+function byStore(read: (store: StoreTotals) => readonly Sample[]): MetricDefinition["read"] {
   return ({ explanation }: Reading) =>
     grouped(explanation.actors?.storage?.stores ?? [], ({ name }) => name).flatMap(([store, entries]) =>
       read(sumStores(store, entries)).map((sample) => ({ ...sample, shared: { store } })),

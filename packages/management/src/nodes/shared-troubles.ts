@@ -4,7 +4,6 @@ import { KEPT_LOSSES } from "@rollcall/cluster/internal";
 import { BLOCKS_MS } from "../findings/strain.js";
 import type { LoadFigures, LossReport } from "../reports.js";
 
-/** Older nodes ignore these messages. */
 interface Message {
   readonly load?: LoadFigures;
   readonly losses?: readonly LossReport[];

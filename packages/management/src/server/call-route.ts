@@ -1,5 +1,5 @@
-import { actorsOf, isActorError } from "@rollcall/cluster/actors";
-import { operatedTypes } from "@rollcall/cluster/internal";
+import { isActorError } from "@rollcall/cluster/actors";
+import { actorsOf, operatedTypes } from "@rollcall/cluster/internal";
 import { describeThrown } from "@rollcall/core";
 import { enumerate, excerpt } from "@rollcall/core/internal";
 import { ManagementError, type ManagementErrorCode } from "../management-error.js";

@@ -123,7 +123,6 @@ const ROUTES: readonly Route[] = [
     async run({ system }, request, note) {
       const { node } = await readBody(request, NAMED_NODE);
       const member = requireMember(system, node);
-      // In the query, because older nodes refuse other fields in the body.
       const isForced = request.query.get("force") === "true";
       const isSilent = silentIdsOf(system.cluster.explain()).includes(member.node.id);
       if (!isForced && !isSilent && member.reachability === "reachable" && member.status !== "down") {

@@ -110,17 +110,6 @@ describe("the findings on members that are gone", () => {
       { severity: "critical", what: `${address} was removed from the cluster.` },
     ]);
   });
-
-  it("name a crash that only nodes of an earlier version have seen, which report no cause", async () => {
-    await using world = new ManagedCluster();
-    const [a, b, c] = await world.form(3);
-    world.kill(b);
-    await world.clock.advance(10_000);
-    await world.clock.settle(c.shutdown());
-    await world.clock.advance(10_000);
-    const old = JSON.stringify(pictureFrom(world, a), (name, value) => (name === "cause" ? undefined : value));
-    expect(findAll(JSON.parse(old))).toMatchObject([{ what: expect.stringContaining(b.cluster.self.address) }]);
-  });
 });
 
 it("a node with a wrong secret reports that it is refused, and does not blame the members", async () => {

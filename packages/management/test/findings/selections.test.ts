@@ -24,7 +24,7 @@ async function clusterWith(tags: readonly (string | undefined)[], hasOwnDiscover
   await world.clock.advance(60_000);
   const [first] = world.running;
   expect(first?.cluster.membership.size).toBe(tags.length);
-  // Older versions of `rollcall explain` exit with 1 for each entry of this field.
+  // `rollcall explain` exits with 1 for each entry of this field.
   expect(first?.cluster.explain().differentSettings).toBeUndefined();
   return { warnings, findings: first === undefined ? [] : findAll(pictureFrom(world, first)) };
 }

@@ -43,13 +43,11 @@ describe("GET /nodes", () => {
     });
   });
 
-  it("works if another copy of the package runs the extension", async () => {
+  it("is refused where another copy of the package serves the system", async () => {
     await using world = new ManagedCluster();
-    const [a, b, c] = await world.form(3);
+    const [a] = await world.form(2);
     defineExtension({ name: "management", version: 1, start() {} })(a);
-    world.manage([a, b, c]);
-    const { nodes }: NodesReport = (await world.ask(a, "/nodes")).report;
-    expect(nodes.map(({ explanation }) => explanation?.status)).toEqual(["up", "up", "up"]);
+    expect(() => world.manage([a])).toThrow(/Is its package installed twice/);
   });
 
   it("waits at most 2 s for slow and partitioned members, and names them", async () => {

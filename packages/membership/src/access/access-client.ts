@@ -80,7 +80,7 @@ export class AccessClient {
   refresh(withinMs: number): Promise<boolean> {
     if (this.record !== undefined) return this.#request.next(withinMs);
     // `problem` tells the caller why the wait has failed.
-    return this.#waits.until(() => this.record && true, { withinMs }).catch(() => false);
+    return this.#waits.until(() => this.record && true, { timeoutMs: withinMs }).catch(() => false);
   }
 
   stop(): void {

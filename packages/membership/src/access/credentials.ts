@@ -17,7 +17,7 @@ export interface Credential {
 export interface AccessRules {
   /** The node proves the first, and accepts all. */
   readonly secrets: readonly (string | Uint8Array)[];
-  /** The whole value of `ROLLCALL_SECRET`, if it is not the first secret. Older nodes know only that. */
+  /** The whole value of `ROLLCALL_SECRET`, if it is not the first secret. A peer may have it as `settings.secret`. */
   readonly verbatim: string | undefined;
   readonly isSecretRequired: boolean;
   readonly isTlsMutual: boolean;

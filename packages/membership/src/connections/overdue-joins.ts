@@ -63,7 +63,7 @@ export class OverdueJoins {
     const joins = this.#at(to);
     const ended = () => joins.find((join) => !this.#joins.has(join));
     try {
-      return (await this.#waits.until(ended, { withinMs: this.#timeoutMs, signal })).peer;
+      return (await this.#waits.until(ended, { timeoutMs: this.#timeoutMs, signal })).peer;
     } catch (error) {
       throw isClusterError(error) && error.code === "WAIT_TIMED_OUT" ? handshakeTimedOut(formatEndpoint(to)) : error;
     }

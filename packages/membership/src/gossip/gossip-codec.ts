@@ -124,7 +124,7 @@ function toFields(message: ClusterMessage): unknown[] {
   }
 }
 
-/** Older nodes ignore the fields at the end that they do not know. */
+/** Add new fields at the end, where a reader ignores those that it does not know. */
 function toRow({ node, status, upNumber, attributes, process }: MembershipEntry): unknown[] {
   const optional = process ? [attributes ?? null, process] : attributes ? [attributes] : [];
   return [node.id, node.host, node.port, statusRank(status), upNumber, ...optional];

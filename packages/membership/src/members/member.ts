@@ -22,11 +22,10 @@ export interface Member {
    */
   readonly upNumber: number;
   /**
-   * What the node says about itself, from its first status on. Undefined if it says nothing. Attributes never change,
-   * but while the cluster has nodes of version 0.1, they may arrive after the member is up.
+   * What the node says about itself, from its first status on. Undefined if it says nothing. Attributes never change.
    */
   readonly attributes?: MemberAttributes;
-  /** Undefined for nodes of older releases, and in simulations. It can arrive after the member, without an event. */
+  /** The process that runs the node. Undefined in simulations. */
   readonly process?: MemberProcess;
 }
 

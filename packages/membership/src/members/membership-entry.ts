@@ -44,7 +44,7 @@ export function haveDifferentAddresses(a: MembershipEntry, b: MembershipEntry): 
 
 const DOWN = statusRank("down");
 
-/** Without the attributes and the process, because older nodes do not pass them on. */
+/** Without the attributes and the process, because they never change. */
 export function hashEntry(entry: MembershipEntry): Digest {
   return hashText(`${entry.node.id} ${entry.node.address} ${statusRank(entry.status)} ${entry.upNumber}`);
 }

@@ -131,7 +131,6 @@ export class MembershipTable {
       this.#write({ ...entry, reachability: "reachable" }, undefined);
       return "news";
     }
-    this.#addProcess(entry);
     if (!supersedes(entry, known)) return "known";
     const merged = { ...mergeEntries(entry, known), reachability: known.reachability };
     this.#write(merged, known.status);
@@ -161,14 +160,6 @@ export class MembershipTable {
     this.#snapshot = undefined;
     this.#onChange({ kind: "reachability", member });
     return true;
-  }
-
-  /** Completes a member that an older node has passed on. That is no change, because no decision depends on it. */
-  #addProcess({ node, process }: MembershipEntry): void {
-    const row = this.#rows.get(node.id) as Row;
-    if (process === undefined || row.member.process !== undefined) return;
-    this.#rows.set(node.id, { ...row, member: Object.freeze({ ...row.member, process }) });
-    this.#snapshot = undefined;
   }
 
   #write(member: Member, from: MemberStatus | undefined): void {

@@ -1,7 +1,7 @@
 import { canonicalHost, type Endpoint, formatEndpoint, isHost, isPort, parseEndpoint } from "@rollcall/core";
 import { ClusterError } from "../cluster-error.js";
 
-/** The address with its host in canonical form. Nodes of version 0.1 spell theirs as in their settings. */
+/** The address with its host in canonical form. A listing or a program can spell a host in another way. */
 export let addressKey: (endpoint: Endpoint) => string;
 
 /** An address in a system, independent of the process that answers there. */

@@ -99,7 +99,7 @@ export interface ClusterRecord {
   readonly revision: number;
   /**
    * What decides which side of a partition stays. It becomes `leases` when the cluster gets a member that does not use
-   * this record, such as one of an older release. `members` is empty then.
+   * this record, such as one with its own `downing`. `members` is empty then.
    */
   readonly arbiter: "record" | "leases";
   /**

@@ -97,9 +97,9 @@ export interface TlsExplanation {
   readonly certificate: CertificateExplanation;
   readonly authorities: readonly CertificateExplanation[];
   /** The length of `authorities`, which reports on a whole cluster may shorten. */
-  readonly authorityCount?: number;
+  readonly authorityCount: number;
   /** The CAs that vouch for the certificate, beginning with its issuer, as far as this node has them. */
-  readonly chain?: readonly CertificateExplanation[];
+  readonly chain: readonly CertificateExplanation[];
   /** Those of the certificate and its chain that expire within `warnBeforeExpiryMs`, or have expired. */
   readonly expiring?: readonly { readonly fingerprint: string; readonly hasExpired: boolean }[];
   /** Why a node with the same settings would refuse the files in use. */

@@ -67,7 +67,7 @@ describe("the encoding of pings and acks without piggybacked states", () => {
 
   it.each(Object.entries(PROBES))("a truncated probe is refused: %s", (_, message) => {
     const frame = encodeProbe(message, DIGEST);
-    // Earlier versions send no round.
+    // A ping out of turn has no round.
     const shortest = message[0] === 0 ? 22 : 9;
     for (let length = 1; length < shortest; length++) {
       expect(() => decodeProbe(frame.subarray(0, length))).toThrow("cut off");

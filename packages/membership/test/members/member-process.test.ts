@@ -6,14 +6,12 @@ import { UniqueNode } from "../../src/members/node.js";
 const node = new UniqueNode("orders", "10.0.0.1", 7337, "0123456789abcdef");
 const entry = { node, status: "up", upNumber: 1 } as const;
 
-it("a process that arrives after its member changes no digest, and stays when the member is down", () => {
+it("the process of a member stays when the member is down", () => {
   const table = new MembershipTable({ ttlMs: 1, capacity: 1 }, () => {});
   const process = { hostname: "web-1", pid: 7 };
-  table.merge(entry, 0);
-  const { digest } = table;
-  expect([table.merge({ ...entry, process }, 0), table.digest]).toEqual(["known", digest]);
+  table.merge({ ...entry, process }, 0);
   table.move(node.id, "down", 0);
-  expect(table.get(node.id)?.process).toEqual(process);
+  expect(table.get(node.id)).toMatchObject({ status: "down", process });
 });
 
 it("gossip carries the process of a member without control characters", () => {

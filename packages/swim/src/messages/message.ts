@@ -48,7 +48,7 @@ export type Ping = readonly [
   knownIncarnation: number,
   knownStatus: Status,
   updates: readonly Update[],
-  /** The sender's round, if this is a regular probe; 0 in a roll call. Nodes of earlier versions send none. */
+  /** The sender's round, if this is a regular probe; 0 in a roll call. */
   round?: number,
 ];
 

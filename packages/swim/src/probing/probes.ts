@@ -70,7 +70,7 @@ export class Probes {
     this.#continueAt(this.#endsAt);
   }
 
-  /** @param round the member's round; `undefined` if it pinged out of turn or has an earlier version */
+  /** @param round the member's round; `undefined` if it pinged out of turn */
   pinged(member: Member, round: unknown): void {
     const { health, time } = this.#context;
     member.isIndirect = false;

@@ -1,4 +1,5 @@
-import { ActorError, type ActorSystem, actorsOf } from "@rollcall/cluster/extension";
+import { ActorError, type ActorSystem } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 
 /** Lets the extensions of a node find no room, as if too much waited for each other node. @returns ends that */
 export function congest(system: ActorSystem): () => void {

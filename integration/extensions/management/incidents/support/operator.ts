@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { MembersReport, NodesReport } from "@rollcall/management";
-import { type Finding, findAll } from "@rollcall/management/findings";
+import { type Finding, findAll } from "@rollcall/management/internal";
 import type { Page } from "playwright-core";
 import { expect } from "vitest";
 import { REPOSITORY } from "../../../../../scripts/lib/workspace.ts";

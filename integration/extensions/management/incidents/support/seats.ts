@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Finding } from "@rollcall/management/findings";
+import type { Finding } from "@rollcall/management/internal";
 import { expect } from "vitest";
 import { REPOSITORY } from "../../../../../scripts/lib/workspace.ts";
 import { isOfBusyMachine } from "../../../../harness/busy-machine.ts";

@@ -117,7 +117,7 @@ export class Peers implements Calls {
     this.#channels.get(nodeId)?.inbox.onceRead(() => this.#close(nodeId, nodeLeft, "stopped"));
   }
 
-  /** @internal This node leaves, and has sent its last response. */
+  /** This node leaves, and has sent its last response. */
   finish(): void {
     this.#isFinished = true;
   }
@@ -149,7 +149,7 @@ export class Peers implements Calls {
       const watch = (before = received(id)) => {
         timer = clock.schedule(CLIENT_PATIENCE_MS, () => (received(id) === before ? resolve() : watch()));
       };
-      if (client?.(id) !== undefined) watch();
+      if (client(id) !== undefined) watch();
       channel.onceSent(() => {
         timer?.cancel();
         resolve();

@@ -17,18 +17,17 @@ export interface ListCursor {
 export interface StreamPart {
   readonly values: readonly unknown[];
   readonly isDone: boolean;
-  /** The place after these values, if the stream follows a list and its reader can resume. Since protocol 1.11. */
+  /** The place after these values, if the stream follows a list and its reader can resume. */
   readonly cursor?: ListCursor;
 }
 
 /**
  * The response to the request that a reader keeps open for the whole stream. It arrives when the generator has ended,
- * so a leaving node does not have to wait for a slow reader. Nodes before protocol 1.7 respond at once, with an empty
- * {@link StreamPart}.
+ * so a leaving node does not have to wait for a slow reader.
  */
 export interface LastPart extends StreamPart {
   /** Number of values in all other parts. */
-  readonly after?: number;
+  readonly after: number;
   /** The message of the reader's error, if the actor has stopped. */
   readonly stopped?: string | undefined;
 }

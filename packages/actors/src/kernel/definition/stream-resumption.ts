@@ -32,7 +32,7 @@ export class StreamResumption {
     this.#method = method;
   }
 
-  /** @throws ActorError `INVALID_ACTOR` if the owner has ignored the cursor, as a release without `followList` does */
+  /** @throws ActorError `INVALID_ACTOR` if the method has ignored the cursor, because it did not reach `followList` */
   received({ cursor }: StreamPart, clock: Clock | undefined): void {
     if (cursor === undefined && this.cursor !== null) throw cannotResume(this.#method);
     // The first part proves nothing: it can arrive although the store refuses the next page.

@@ -27,8 +27,7 @@ const controlOf = (storage: ListsAndSends) => storage as ListsAndSends & TaskCon
  *
  * @param storage `this.context.storage`
  * @param name 1 to 200 characters
- * @throws ActorError `INVALID_ACTOR` without the method `onTask`; `INVALID_OPTION` without a store, or while a host of
- * the type runs a release without tasks
+ * @throws ActorError `INVALID_ACTOR` without the method `onTask`; `INVALID_OPTION` without a store
  */
 export function startTask(storage: ListsAndSends, name: string): void {
   controlOf(storage).startTask(name);

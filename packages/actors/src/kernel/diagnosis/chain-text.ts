@@ -46,7 +46,7 @@ export function describeChain(chain: Chain): string {
 
 /**
  * If a method passes on the timeout of a call that it made, returns a copy of the error that names the method too. The
- * chain is part of the message, so that it also passes through nodes of older releases.
+ * chain is part of the message, so that each log of the error shows it.
  */
 export function withOuterCall(thrown: unknown, actor: string, method: string): unknown {
   if (!isActorError(thrown)) return thrown;

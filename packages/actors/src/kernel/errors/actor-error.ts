@@ -47,8 +47,7 @@ export interface RemoteFailure {
   readonly code?: string | number | undefined;
   /**
    * The own fields of the error that are plain data, such as `status`, up to 16 kB in all. A field is left out if it
-   * has more than four levels of arrays and objects, or a key called `__proto__`. Missing if there are none, or if the
-   * other node runs an older release.
+   * has more than four levels of arrays and objects, or a key called `__proto__`. Missing if there are none.
    */
   readonly fields?: Readonly<Record<string, unknown>> | undefined;
 }

@@ -14,7 +14,7 @@ export interface ExtensionPort {
   readonly connected?: (nodeId: string) => void;
   /** The node has left or is down. Its last messages have been received. Called again when it is removed. */
   readonly gone?: (nodeId: string) => void;
-  /** @internal The session of a client has ended. `connected` and `gone` are not called for clients. */
+  /** The session of a client has ended. `connected` and `gone` are not called for clients. */
   readonly clientGone?: (nodeId: string) => void;
   /** A message was not handled, because the node does not use the extension. It may begin to use it later. */
   readonly absent?: (nodeId: string) => void;
@@ -59,7 +59,7 @@ export class ExtensionMessages {
       return standing(id) === "unknown" ? undefined : port.receive(id, message);
     });
     return (to, message) => {
-      const node = member(to)?.node ?? this.#sender.node.client?.(to);
+      const node = member(to)?.node ?? this.#sender.node.client(to);
       return node !== undefined && this.#sender.send(node, topic, message);
     };
   }

@@ -14,27 +14,22 @@ export class HandoverTally {
   /** Number of singletons and entities that run. */
   instances = 0;
 
-  /** @internal */
   begin(): void {
     this.hasBegun = true;
   }
 
-  /** @internal */
   endBy(deadline: number): void {
     this.deadline = deadline;
   }
 
-  /** @internal */
   allowHooks(timeoutMs: number): void {
     this.longestHookMs = Math.max(this.longestHookMs, timeoutMs);
   }
 
-  /** @internal */
   countPending(change: 1 | -1): void {
     this.pending += change;
   }
 
-  /** @internal */
   countInstances(change: 1 | -1): void {
     this.instances += change;
   }

@@ -1,7 +1,5 @@
 /** The moments of a leave, by the node's clock. Decision 0052 gives the reasons, and `shutdown.md` prints the table. */
 
-/** For a system of an earlier release, which does not pass `settings.leave.stepTimeoutMs`. */
-export const DEFAULT_STEP_MS = 2_000;
 /** How long a node serves shards that it wants to give up and that cannot move, at most. In milliseconds. */
 const LONGEST_STAY_MS = 30_000;
 

@@ -8,7 +8,7 @@ export function streamSourceName(number: number, { actorClass, method }: Stream)
   return `StreamSource-${number}:${part(actorClass)}.${part(method)}`;
 }
 
-/** Undefined for other actors, and for the streams of older nodes. */
+/** Undefined for other actors. */
 export function streamOf(actor: string): Stream | undefined {
   const match = /^StreamSource-\d+:(.*)\.(.+)$/s.exec(actor);
   return match === null ? undefined : { actorClass: match[1] as string, method: match[2] as string };

@@ -11,7 +11,7 @@ export interface CallObserver {
   readonly method: (actorClass: string, method: string) => ObservedMethod;
   /** Receives the calls that this node makes. */
   readonly made?: CallCounter;
-  /** @internal Receives the calls that clients send to this node, and their failures. */
+  /** Receives the calls that clients send to this node, and their failures. */
   readonly fromClients?: CallCounter;
 }
 
@@ -30,7 +30,7 @@ export interface GroupWatcher {
   failed(actor: string, during: string, error: unknown): void;
   /** A call has timed out, or has found the mailbox full, because the actor is busy. */
   keptWaiting(cell: { readonly name: string; readonly current: string; readonly isOverloaded: boolean }): void;
-  /** @internal See `ActorCell.orphan`. */
+  /** See `ActorCell.orphan`. */
   blocked?(actor: string): void;
 }
 
@@ -87,7 +87,7 @@ export class ActorGroup {
     this.guard = guard ?? this.guard;
   }
 
-  /** @internal Reports that a generator has thrown, after the call that opened its stream has ended. */
+  /** Reports that a generator has thrown, after the call that opened its stream has ended. */
   observeFailure(method: string, thrown: unknown, observer: CallObserver): void {
     this.observed({ method, succeed() {}, fail() {} }, observer).fail(thrown);
   }

@@ -103,12 +103,11 @@ export class LocalActors implements CalledActors, CellOwner {
     return group.table === methodTable(StreamSource);
   }
 
-  /** @internal */
   isStored({ name }: ActorCell): boolean {
     return this.#runtime.virtual(name)?.isStored?.(name) === true;
   }
 
-  /** @internal Whether an actor runs no code and has nothing to store, and only waits for its turn to stop. */
+  /** Whether an actor runs no code and has nothing to store, and only waits for its turn to stop. */
   isAsGoodAsStopped(cell: ActorCell): boolean {
     return cell.current === "onStop" && cell.storage?.isCommitting !== true && this.isStored(cell);
   }

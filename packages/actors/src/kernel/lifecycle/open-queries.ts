@@ -33,7 +33,7 @@ interface QueriesContext {
 /** The calls that an instance of this node has passed on. */
 const passedOn = new WeakSet<Delivery>();
 
-/** False for notifications, and for a send of an older node, whose delivery has to be stored. */
+/** False for notifications, and for a stored send, whose delivery has to be stored too. */
 export function isQuery({ queries }: MethodTable, call: Delivery): boolean {
   return queries?.has(call.method) === true && call.number !== undefined && (!call.once || "key" in call.once);
 }

@@ -24,7 +24,7 @@ export class WaitingBytes {
 
   constructor({ clock, heapBytes, settings }: Pick<ActorRuntimeContext, "clock" | "heapBytes" | "settings">) {
     this.#clock = clock;
-    this.#limit = settings.maxWaitingCallBytes ?? Math.floor((heapBytes?.() ?? Infinity) * SHARE_OF_HEAP);
+    this.#limit = settings.maxWaitingCallBytes ?? Math.floor(heapBytes() * SHARE_OF_HEAP);
   }
 
   /** @param bytes negative for calls that no longer wait */

@@ -10,7 +10,7 @@ const TEXTS = 0;
 const VALUES = 1;
 /** Size of that byte and of a position. */
 const HEADER_BYTES = 5;
-/** Maximum size of a message with several values, in bytes. Older nodes refuse larger messages. */
+/** Maximum size of a message with several values, in bytes. A larger message would travel in parts. */
 const MAX_SHARED_BYTES = 1024 * 1024;
 /** Beyond this size of their keys, in bytes, the writer and the reader forget them after their batch. */
 const MAX_KEY_BYTES = 4_096;

@@ -2,8 +2,8 @@ import { ByteReader } from "../values/bytes.js";
 import { FRAME_HEADER_BYTES, RECORD } from "./records.js";
 
 /**
- * Turns the calls in a frame of this node that are not pending into records that all releases skip. The size stays, because both nodes count it
- * for acknowledgements, and so do the names and shapes, which later records refer to.
+ * Turns the calls in a frame of this node that are not pending into records that the receiver skips. The size stays,
+ * because both nodes count it for acknowledgements, and so do the names and shapes, which later records refer to.
  *
  * @returns a copy if a call was blanked, because an earlier connection may still hold the frame
  */

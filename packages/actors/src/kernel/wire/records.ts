@@ -19,22 +19,25 @@ export const RECORD = Object.freeze({
   skippable: 32,
   /** Acknowledges all frames before a position of eight bytes. */
   read: 33,
-  /** A text of the next call's context: the number of its name in two bytes, and the text. Older nodes skip it. */
+  /** A text of the next call's context: the number of its name in two bytes, and the text. */
   context: 35,
   /**
-   * The caller does not wait for the answer to a call any more. Its number, in four bytes. Older nodes skip it. A number
-   * from 2^32 on is a double after four zero bytes. No call has the number 0, so older nodes ignore such a record.
+   * The caller does not wait for the answer to a call any more. Its number, in four bytes. A number from 2^32 on is a
+   * double. Only for nodes of 3a93563f: four zero bytes precede the double.
    */
   abort: 36,
   /** The time limit of a call has passed. Like `abort`, but the signal of a call in progress does not abort. */
   expired: 37,
   /** A part of a large value. The record that the value belongs to follows the last part, with an empty value. */
   part: 38,
-  /** The timeout of all further calls, in four bytes of milliseconds. Each epoch repeats it. Older nodes skip it. */
+  /** The timeout of all further calls, in four bytes of milliseconds. Each epoch repeats it. */
   timeout: 39,
-  /** The receiver keeps only so many of the first names, in two bytes, and numbers on from there. Older nodes never get it. */
+  /** The receiver keeps only so many of the first names, in two bytes, and numbers on from there. */
   forget: 40,
-  /** Like `context`, in UTF-16. Follows that record if the text has a lone surrogate. Older nodes skip it, and get U+FFFD. */
+  /**
+   * Like `context`, in UTF-16, for a text with a lone surrogate. Only for nodes of 3a93563f: it follows a record
+   * `context` with the same text, which it replaces.
+   */
   exactContext: 41,
 });
 

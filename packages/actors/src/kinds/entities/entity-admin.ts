@@ -61,9 +61,9 @@ export class EntityAdmin extends DistributedActor.with(
     if (withValues && !exposesValues) {
       throw new Refusal("INVALID_OPTION", `The values of ${type} are not shown. Host it with exposeValues: true.`);
     }
-    shard.states.expire(shard.residents);
+    shard.states.expire(shard.activations);
     const { exists, values, ...holdings } = this.#inMemory(name) ?? (await this.#inStore(name));
-    const activation = shard.residents.get(name);
+    const activation = shard.activations.get(name);
     const { cell } = activation ?? {};
     const resting = exists || shard.states.has(name) ? "passivated" : exists === undefined ? "unknown" : "absent";
     const isStarting = cell?.current === "onStart" && cell.runningMs !== undefined;
@@ -75,7 +75,7 @@ export class EntityAdmin extends DistributedActor.with(
       waitingCalls: (cell?.waiting ?? 0) + shard.calls.waitingFor(name),
       call: cell?.runningMs === undefined ? undefined : { method: `${activation?.work}`, runningMs: cell.runningMs },
       openStreams: cell?.streams ?? 0,
-      lastError: group.troubles.lastErrorOf(name),
+      lastError: group.actorFailures.lastErrorOf(name),
       ...holdings,
       ...(withValues && { values }),
     });
@@ -111,7 +111,7 @@ export class EntityAdmin extends DistributedActor.with(
         });
       }
       group.storage?.alarms.repaired(name, []);
-      group.troubles.forget(name);
+      group.actorFailures.forget(name);
       return hasExisted;
     });
   }
@@ -142,7 +142,7 @@ export class EntityAdmin extends DistributedActor.with(
       // Refuse the repair if the shard has closed. The caller repeats it at the next owner.
       if (!shard.isOpen) throw new Refusal("ACTOR_STOPPED", `${titleOf(name)} is moving.`, { actor: shardName });
       const hasApplied = await work(hasRun);
-      if (hasApplied || repair === "restart") group.troubles.end(name);
+      if (hasApplied || repair === "restart") group.actorFailures.end(name);
       this.#context.onRepaired?.(name);
       const details = { ...group.type.about(name), repair, ...more, hasApplied, from };
       group.services.node.logger.warn(details, "an entity is repaired by request");
@@ -186,7 +186,7 @@ export class EntityAdmin extends DistributedActor.with(
   #inMemory(name: string): Holdings | undefined {
     const { shard } = this.#context;
     const hasStore = this.#hasStore;
-    const contents = shard.residents.get(name)?.stored?.contents;
+    const contents = shard.activations.get(name)?.stored?.contents;
     if (contents !== undefined) {
       const sections = inspectSections(this.#context.group.storage, name, contents);
       const values = Object.fromEntries(Array.from(contents.values, ([field, { stored }]) => [field, stored]));
@@ -198,7 +198,7 @@ export class EntityAdmin extends DistributedActor.with(
       };
     }
     // Do not read the store while the entity loads, because the read would wait behind that load.
-    if (shard.residents.get(name)?.work === "loading") return { alarms: [], problem: "It waits for its store." };
+    if (shard.activations.get(name)?.work === "loading") return { alarms: [], problem: "It waits for its store." };
     if (hasStore) return undefined;
     const alarms = shard.states.alarms.of(name) ?? [];
     return { exists: alarms.length > 0, alarms: listStored(alarms, undefined), values: {} };

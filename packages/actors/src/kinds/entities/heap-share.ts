@@ -17,7 +17,7 @@ export class HeapShare {
   readonly #groups = new Map<ShardGroup, () => void>();
 
   constructor({ node }: ActorServices) {
-    this.#limit = (node.heapBytes?.() ?? Infinity) * SHARE_OF_HEAP;
+    this.#limit = node.heapBytes() * SHARE_OF_HEAP;
   }
 
   add(group: ShardGroup, makeRoom: () => void): void {

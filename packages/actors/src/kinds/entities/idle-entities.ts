@@ -44,11 +44,11 @@ export class IdleEntities {
 
   /** Passivates the least recently used entity of a sample. @returns false if all entities are busy */
   #passivateOldest(): boolean {
-    const { services, slots: shards } = this.#group;
+    const { services, shards } = this.#group;
     let oldest: Activation | undefined;
     const begin = Math.floor(services.node.random() * shards.length);
     for (let at = 0, left = SAMPLE; at < shards.length && left > 0; at++) {
-      for (const activation of shards[(begin + at) % shards.length]?.residents.values() ?? []) {
+      for (const activation of shards[(begin + at) % shards.length]?.activations.values() ?? []) {
         if (!activation.isIdle) continue;
         if (oldest === undefined || activation.seenAt < oldest.seenAt) oldest = activation;
         left--;
@@ -65,7 +65,7 @@ export class IdleEntities {
     this.#isTrimDue = true;
     this.#group.later(TRIM_MS, () => {
       this.#isTrimDue = false;
-      const running = this.#group.slots.flatMap(({ residents: activations }) => [...activations.values()]);
+      const running = this.#group.shards.flatMap(({ activations }) => [...activations.values()]);
       const room = Math.min(this.#maxLive, this.#share?.roomOf(this.#group) ?? Infinity);
       const excess = running.filter(({ cell }) => !cell.isStopping).length - room;
       if (excess <= 0) return;
@@ -78,7 +78,7 @@ export class IdleEntities {
   #checkLater(): void {
     this.#group.later(this.#idleMs / CHECKS, () => {
       this.#check++;
-      for (const { residents: activations, states } of this.#group.slots) {
+      for (const { activations, states } of this.#group.shards) {
         states.expire(activations);
         for (const activation of activations.values()) this.#passivateIfIdle(activation);
       }

@@ -18,15 +18,14 @@ export interface ExtensionExplanations {
   readonly unready?: { readonly failedChecks: readonly string[] } | undefined;
 }
 
-/** Nodes of older releases report no numbers. */
 export interface PoolExplanation {
   readonly key: string;
   /** Number of registered actors. */
-  readonly actors?: number;
+  readonly actors: number;
   /** Number of calls of this node that wait for a response. */
-  readonly callsInFlight?: number;
+  readonly callsInFlight: number;
   /** Number of calls of this node that wait because no actor is available. */
-  readonly waitingCalls?: number;
+  readonly waitingCalls: number;
   /** The actors that get no calls, or fewer, and why. */
   readonly leftOut: readonly { readonly actor: string; readonly why: string }[];
 }
@@ -100,7 +99,7 @@ export interface ScheduleExplanation {
   /** The time of the last run, as an ISO date. Undefined before the first one. */
   readonly lastRun: string | undefined;
   readonly nextRun: string | undefined;
-  /** How the last run ended, on any node. Absent before that, and while a node of an older release runs the job. */
+  /** How the last run ended, on any node. Absent before that. */
   readonly lastResult?: {
     readonly outcome: JobOutcome;
     /** As an ISO date. For a lost run, when the next node took over. */

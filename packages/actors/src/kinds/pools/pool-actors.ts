@@ -151,7 +151,7 @@ export class PoolActors {
     return actor.load === 0 && actor.isStaying && this.#chooser.ejectedForMs(actor) === 0;
   }
 
-  explain(): PoolExplanation {
+  explain(): Omit<PoolExplanation, "waitingCalls"> {
     const all = this.all();
     const callsInFlight = all.reduce((sum, { load }) => sum + load, 0);
     return { key: this.#key, actors: all.length, callsInFlight, leftOut: this.#leftOut() };
@@ -194,6 +194,7 @@ export class PoolActors {
         this.#exclude(actor);
         continue;
       }
+      // Only for nodes of 3a93563f: an unproven node advertises that it drains, although it stays.
       const isDraining = draining.has(node.id) && !unproven.has(node.id);
       const status = member(node.id)?.status === "leaving" || isDraining ? "leaving" : "staying";
       actor.isStaying = status === "staying";

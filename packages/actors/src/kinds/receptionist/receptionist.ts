@@ -39,7 +39,6 @@ export class NodeReceptionist implements Receptionist {
   readonly #timer: DeadlineTimer;
   #stopped = false;
 
-  /** @internal */
   constructor(runtime: ActorServices) {
     const { clock, isConnected, random, receptionist, self, standing } = runtime.node;
     this.#runtime = runtime;
@@ -58,8 +57,8 @@ export class NodeReceptionist implements Receptionist {
         options: receptionist,
         random,
         members: () => this.#others(),
-        clients: () => runtime.node.clients?.().map(({ id }) => id) ?? [],
-        isClient: (nodeId) => runtime.node.client?.(nodeId) !== undefined,
+        clients: () => runtime.node.clients().map(({ id }) => id),
+        isClient: (nodeId) => runtime.node.client(nodeId) !== undefined,
         isMember: (nodeId) => nodeId !== self.id && standing(nodeId) === "member",
         send: (to, message) => void send(to, toWire(message)),
         onChange: (origin, change) => this.#changed(origin, change),
@@ -127,7 +126,7 @@ export class NodeReceptionist implements Receptionist {
     return this.#lists.get(key)?.origins ?? [];
   }
 
-  /** @internal The names under a key by node id, for keys under which each node registers one. */
+  /** The names under a key by node id, for keys under which each node registers one. */
   names(key: string): ReadonlyMap<string, string> {
     return this.#lists.get(key)?.names ?? new Map();
   }
@@ -142,7 +141,7 @@ export class NodeReceptionist implements Receptionist {
   }
 
   /**
-   * @internal Resolves when this node knows the actors that were registered when the call began, or after
+   * Resolves when this node knows the actors that were registered when the call began, or after
    * {@link CATCH_UP_MS}. The oldest member knows nearly all. Members of which it knew nothing may be new, so they are asked
    * themselves.
    *
@@ -168,7 +167,7 @@ export class NodeReceptionist implements Receptionist {
   }
 
   /**
-   * @internal In a rolling update, resolves when the members know what this node hosts, or after {@link CATCH_UP_MS}. An
+   * In a rolling update, resolves when the members know what this node hosts, or after {@link CATCH_UP_MS}. An
    * old node may leave next, and its keys have to find this one.
    */
   async announced(): Promise<void> {

@@ -5,9 +5,7 @@ import { inScope, type OutputScope, outputScope } from "../../kernel/index.js";
 interface TaskOwner {
   task: ActivationTask | undefined;
   readonly stored: { runTimer(callback: () => unknown): void } | undefined;
-  /** @internal */
   taskBegan(task: ActivationTask): void;
-  /** @internal */
   taskEnded(): void;
 }
 

@@ -7,7 +7,7 @@ const STOP_MS = 3_000;
 
 export interface RepairedShard {
   readonly host: ActivationHost;
-  readonly residents: ReadonlyMap<string, Activation>;
+  readonly activations: ReadonlyMap<string, Activation>;
   readonly calls: { release(name: string): void };
 }
 
@@ -55,7 +55,7 @@ export class ShardRepairs {
    * Stops an actor for a repair. With `force`, gives it up if it does not stop in time. @returns whether it was running
    */
   async #stop(name: string, force: boolean): Promise<boolean> {
-    const { host, residents: activations } = this.#shard;
+    const { host, activations } = this.#shard;
     const activation = activations.get(name);
     if (activation === undefined) return false;
     const { cell } = activation;

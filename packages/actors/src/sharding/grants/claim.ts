@@ -15,7 +15,7 @@ export interface ClaimMessage {
   /** Digest of the members that the sender knows. The receiver grants the claim only if it knows the same members. */
   readonly view: string;
   /** The numbers of all claimed shards, if one message claims several. */
-  readonly slots?: readonly number[] | undefined;
+  readonly shards?: readonly number[] | undefined;
 }
 
 /** The response to a claim: the sender confirms that it does not run the shard, so the claimant may. */
@@ -33,12 +33,10 @@ export interface GrantMessage {
    * state may have moved while it collected the grants. It then asks again, so as not to start without that state.
    */
   readonly moves: number;
-  /**
-   * The number that the next owner's fence (fencing token) has to exceed, if the sender knows it. Since protocol 1.7.
-   */
+  /** The number that the next owner's fence (fencing token) has to exceed, if the sender knows it. */
   readonly floor?: number | undefined;
   /** The numbers of all granted shards, if one message grants several. */
-  readonly slots?: readonly number[] | undefined;
+  readonly shards?: readonly number[] | undefined;
 }
 
 /** A node's request for a shard, and the grants so far. With a grant, a member confirms that it runs no instance. */

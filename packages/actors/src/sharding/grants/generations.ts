@@ -57,18 +57,16 @@ export class Generations {
     return floor === undefined ? undefined : Math.max(floor, this.highest) + this.#unreported;
   }
 
-  /** @internal */
   continueFrom(generation: number): void {
     this.highest = generation;
   }
 
-  /** @internal */
   get hasValidFloor(): boolean {
     return this.#validFloor() !== undefined;
   }
 
   /**
-   * @internal Takes over the counters of `other`, when unused shards are merged into one object or split off one. It
+   * Takes over the counters of `other`, when unused shards are merged into one object or split off one. It
    * keeps the higher numbers, which is safe because fencing tokens only have to grow. In a merge, both objects must
    * agree on {@link hasValidFloor}.
    */

@@ -13,7 +13,6 @@ type Host = object & { readonly storage?: { readonly isTenureLate?: boolean } | 
 
 type Step = readonly [Host, act: () => void];
 
-/** @internal */
 declare module "../../kernel/index.js" {
   interface SharedServices {
     readonly backgroundSteps: BackgroundSteps;

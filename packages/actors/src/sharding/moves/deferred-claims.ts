@@ -3,13 +3,13 @@ import type { ClaimMessage } from "../grants/claim.js";
 import { willLeave } from "../hosts/host-tags.js";
 
 interface ClaimedShard {
-  readonly residents: ReadonlyMap<string, { readonly holdsState: boolean }>;
+  readonly activations: ReadonlyMap<string, { readonly holdsState: boolean }>;
   readonly states: { readonly isEmpty: boolean };
 }
 
 interface LeavingGroup {
   readonly services: ActorServices;
-  readonly slots: readonly ClaimedShard[];
+  readonly shards: readonly ClaimedShard[];
   receive(from: string, messages: readonly (readonly [shard: number, ClaimMessage])[]): void;
 }
 
@@ -37,11 +37,11 @@ export class DeferredClaims {
     const { services } = this.#group;
     const { member, self } = services.node;
     if (claim.active || !(member(self.id)?.status === "leaving" || willLeave(services, self.id))) return numbers;
-    const single = [from, { ...claim, slots: undefined }] as const;
+    const single = [from, { ...claim, shards: undefined }] as const;
     const others: number[] = [];
     for (const number of numbers) {
       const isWaiting = this.#latest.has(number);
-      if (claim.slots !== undefined && (isWaiting || hasOnlyStoredStates(this.#group.slots[number]))) {
+      if (claim.shards !== undefined && (isWaiting || hasOnlyStoredStates(this.#group.shards[number]))) {
         this.#latest.set(number, single);
         if (!isWaiting) this.#group.services.shared.backgroundSteps.add(this.#group, () => this.#handle(number));
       } else {
@@ -60,6 +60,6 @@ export class DeferredClaims {
 }
 
 function hasOnlyStoredStates(shard: ClaimedShard | undefined): boolean {
-  if (shard === undefined || shard.residents.size === 0 || !shard.states.isEmpty) return false;
-  return ![...shard.residents.values()].some(({ holdsState }) => holdsState);
+  if (shard === undefined || shard.activations.size === 0 || !shard.states.isEmpty) return false;
+  return ![...shard.activations.values()].some(({ holdsState }) => holdsState);
 }

@@ -24,7 +24,7 @@ interface MovingGroup<Shard> {
   readonly isLeaving: boolean;
   readonly isCordoned?: boolean;
   readonly type: { readonly single?: unknown; readonly hasSuccessor?: () => boolean };
-  reviewSlots(shards: readonly Shard[]): void;
+  reviewShards(shards: readonly Shard[]): void;
 }
 
 /**
@@ -120,7 +120,7 @@ export class DelayedMoves<Shard extends DelayedShard> {
       if (shard.numbers.length === 0 || (!shard.runs && shard.move.delay === undefined)) this.#outgoing.delete(shard);
       else if (!hasManyShards || state === undefined || shard.move.delay !== usual) changing.push(shard);
     }
-    if (changing.length > 0) this.#group.reviewSlots(changing);
+    if (changing.length > 0) this.#group.reviewShards(changing);
     if (this.#outgoing.size > 0) this.#checkLater();
   }
 

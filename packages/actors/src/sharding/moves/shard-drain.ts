@@ -7,7 +7,6 @@ import { type ActorServices, stayEnds } from "../../kernel/index.js";
  */
 const CHECK_MS = 500;
 
-/** @internal */
 declare module "../../kernel/index.js" {
   interface SharedServices {
     readonly shardDrain: ShardDrain;

@@ -17,7 +17,6 @@ const OF_ALL_TYPES = 24;
  */
 const COUNTS_FOR_MS = 100;
 
-/** @internal */
 declare module "../../kernel/index.js" {
   interface SharedServices {
     readonly typesTakingOver: Set<object>;

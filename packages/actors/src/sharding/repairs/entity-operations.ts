@@ -144,7 +144,6 @@ export interface OperatedType {
   largest(): readonly (readonly [key: string, bytes: number])[];
 }
 
-/** @internal */
 declare module "../../kernel/index.js" {
   interface SharedServices {
     readonly operatedTypes: Map<string, OperatedType>;

@@ -31,11 +31,11 @@ export interface UntriedAttempt {
 /** The retry limit, the services and the reports that the alarms of all actors of one type share. */
 export interface AttemptRules {
   readonly maxAttempts: number;
-  /** @internal Whether the class has `onTaskFailed`, which is called after the last attempt of a task. */
+  /** Whether the class has `onTaskFailed`, which is called after the last attempt of a task. */
   readonly hasOnTaskFailed?: boolean;
   readonly random: Random;
   readonly lone: IsolatedAttempt;
-  /** @internal Knows which alarms have blocked calls for too long, and how long they have to pause. */
+  /** Knows which alarms have blocked calls for too long, and how long they have to pause. */
   readonly hungTasks: HungTasks;
   /**
    * The attempts that the store may have counted although they were no crashes. The next instance of the actor takes
@@ -65,7 +65,7 @@ export class AlarmAttempts {
    */
   isWaiting = false;
   /**
-   * @internal Whether the attempt in `begun` calls `onTaskFailed` and not `onTask`, because the task has no attempt
+   * Whether the attempt in `begun` calls `onTaskFailed` and not `onTask`, because the task has no attempt
    * left.
    */
   reportsFailure = false;
@@ -124,7 +124,7 @@ export class AlarmAttempts {
   }
 
   /**
-   * @internal Notes that the handler of an alarm is being called, so that the alarm pauses if the handler hangs. The
+   * Notes that the handler of an alarm is being called, so that the alarm pauses if the handler hangs. The
    * result has to be called when the handler ends. See `HungTasks.begin`.
    */
   calling(name: string): (isDone: boolean) => void {
@@ -167,7 +167,7 @@ export class AlarmAttempts {
   }
 
   /**
-   * @internal Remembers in the node's memory that an attempt must not count as a crash, when this instance can no
+   * Remembers in the node's memory that an attempt must not count as a crash, when this instance can no
    * longer store that. The actor's next instance on this node then restores the counts in `before`.
    */
   excuse([name, { at }]: NamedAlarm, before: Count): void {
@@ -211,7 +211,7 @@ export class AlarmAttempts {
   }
 
   /**
-   * @internal Whether an attempt of this task has been counted, and only waits for its commit before `onTask` is
+   * Whether an attempt of this task has been counted, and only waits for its commit before `onTask` is
    * called.
    */
   isAboutToRun(task: SetAlarm): boolean {
@@ -219,7 +219,7 @@ export class AlarmAttempts {
   }
 
   /**
-   * @internal Keeps `startTask` from ending the backoff of a task whose last attempt has never ended, because that task
+   * Keeps `startTask` from ending the backoff of a task whose last attempt has never ended, because that task
    * may be what crashes the process. Returns the task's alarm with that backoff, and with new attempts if it has none
    * left. Undefined if the task has not crashed, and so begins afresh.
    */
@@ -228,7 +228,7 @@ export class AlarmAttempts {
     return task.failures < this.#rules.maxAttempts ? task : { ...task, failures: 0 };
   }
 
-  /** @internal Logs and counts a task as given up, after its `onTaskFailed` has returned. */
+  /** Logs and counts a task as given up, after its `onTaskFailed` has returned. */
   reported(tried: NamedAlarm): void {
     this.#rules.gaveUp(this.#actor, tried);
   }

@@ -15,13 +15,13 @@ export interface ShardStorage extends StorageOptions {
   /** Converts the name of an actor to its key in the store. `nameOf` is the inverse. */
   readonly keyOf: (name: string) => string;
   readonly nameOf: (key: string) => string;
-  /** @internal Returns this node's state as a host of the type, to which the storage reports its health. */
+  /** Returns this node's state as a host of the type, to which the storage reports its health. */
   readonly host?: () => StorageHost;
   /**
    * Tells the host of the type whether this node is cordoned, which means that it cannot use its store. With true, the
    * node has dropped its instances, and leaves the keys to other hosts. With false, it can take keys again.
    */
-  readonly standAside?: (isAside: boolean) => void;
+  readonly setCordoned?: (isCordoned: boolean) => void;
 }
 
 /** What the alarms need to know of a type of entities or a singleton. `ShardType` describes the members. */
@@ -31,19 +31,19 @@ export interface AlarmedType {
   readonly hookTimeoutMs?: number | undefined;
   readonly single?: object;
   readonly storage?: ShardStorage | undefined;
-  readonly slotOf: (name: string) => number;
+  readonly shardOf: (name: string) => number;
   readonly about: (name: string) => object;
   readonly choose: (shard: number) => string | undefined;
 }
 
 export interface AlarmedShard {
   readonly number: number;
-  /** @internal The numbers of all shards that this object stands for. Shards without actors can share one object. */
+  /** The numbers of all shards that this object stands for. Shards without actors can share one object. */
   readonly numbers: readonly number[];
   readonly isOpen: boolean;
   readonly states: { readonly alarms: ShardAlarms };
   readonly calls: { resume(nodeId: string): void };
-  readonly residents: ReadonlyMap<string, { readonly stored: AlarmedInstance | undefined }>;
+  readonly activations: ReadonlyMap<string, { readonly stored: AlarmedInstance | undefined }>;
 }
 
 export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure" | "name" | "verify"> {
@@ -51,24 +51,24 @@ export interface AlarmedInstance extends Pick<OutputGate, "contents" | "failure"
   readonly attempts: AlarmAttempts;
   readonly nextAlarm: Waking | undefined;
   /**
-   * @internal Does the background work of lists, sends and idempotency keys if their alarm is due. Returns whether it
+   * Does the background work of lists, sends and idempotency keys if their alarm is due. Returns whether it
    * was.
    */
   wakeSectionTasks(): boolean;
-  /** @internal The actor's cell, which has its mailbox and knows whether the actor is stopping. */
+  /** The actor's cell, which has its mailbox and knows whether the actor is stopping. */
   readonly cell: {
     readonly isStopping: boolean;
-    /** @internal Prepares a signal for the actor's code, so that the errors of its abort listeners are logged. */
+    /** Prepares a signal for the actor's code, so that the errors of its abort listeners are logged. */
     guardSignal(signal: AbortSignal): AbortSignal;
   };
-  /** @internal Whether the instance has stopped, and can neither write nor send any more. */
+  /** Whether the instance has stopped, and can neither write nor send any more. */
   readonly hasEnded: boolean;
-  /** @internal Tracks the uncommitted writes of the running method, and stores alarms beside those writes. */
+  /** Tracks the uncommitted writes of the running method, and stores alarms beside those writes. */
   readonly draft: OutputGate["draft"];
-  /** @internal Begins the run of a task, outside any call. `access` says whether the run may still write. */
+  /** Begins the run of a task, outside any call. `access` says whether the run may still write. */
   runTask(access: RunAccess, run: () => unknown): void;
   /**
-   * @internal Tells the instance that the run of a task has ended. `scope` is the run's asynchronous context, in which
+   * Tells the instance that the run of a task has ended. `scope` is the run's asynchronous context, in which
    * callbacks that it has left behind still run. The instance decides whether and from when those may write.
    */
   taskEnded(scope: OutputScope | undefined): void;

@@ -18,7 +18,7 @@ const LAST_TIME = 8.64e15;
 
 export interface AlarmHook {
   onAlarm?(name: string, attempt?: AlarmAttempt): unknown;
-  /** @internal The hook that is called after the last attempt of a task has failed. */
+  /** The hook that is called after the last attempt of a task has failed. */
   onTaskFailed?(name: string): unknown;
 }
 
@@ -71,7 +71,7 @@ export class InstanceAlarms {
     return own !== undefined && own.over === stored ? own.next : stored;
   }
 
-  /** @internal Whether the handler of an alarm is in progress. */
+  /** Whether the handler of an alarm is in progress. */
   isFiring(name: string): boolean {
     return this.#firing?.name === name;
   }

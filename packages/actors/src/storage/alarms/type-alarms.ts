@@ -51,13 +51,13 @@ export interface TypeAlarmsContext {
   readonly services: ActorServices;
   readonly node: AlarmedNode;
   readonly type: AlarmedType;
-  readonly slots: readonly AlarmedShard[];
-  readonly troubles: { end(name: string, kinds: readonly "alarm"[]): void };
+  readonly shards: readonly AlarmedShard[];
+  readonly actorFailures: { end(name: string, kinds: readonly "alarm"[]): void };
   readonly session: StoreSession | undefined;
   readonly collection: string;
-  /** @internal Knows which alarms of the type have blocked calls for too long, and how long they have to pause. */
+  /** Knows which alarms of the type have blocked calls for too long, and how long they have to pause. */
   readonly hungTasks: HungTasks;
-  /** @internal Runs and reports the tasks of the type, which are stored as alarms. See `TypeTasks`. */
+  /** Runs and reports the tasks of the type, which are stored as alarms. See `TypeTasks`. */
   readonly tasks: {
     holdForMove(instance: AlarmedInstance, onRelease: () => void): void;
     gaveUp(): void;
@@ -121,11 +121,12 @@ export class TypeAlarms {
   constructor(context: TypeAlarmsContext) {
     const { clock } = context.services.node;
     this.#context = context;
-    this.#open = new OpenShards(context.slots.length);
+    this.#open = new OpenShards(context.shards.length);
     this.#isUsed = "onAlarm" in context.type.actor.prototype;
     const quietMs = () => context.node.quietMs();
     const isCrowded = () => context.node.live.isCrowded;
-    const runs = (name: string) => context.slots[context.type.slotOf(name)]?.residents.get(name)?.stored !== undefined;
+    const runs = (name: string) =>
+      context.shards[context.type.shardOf(name)]?.activations.get(name)?.stored !== undefined;
     this.#timers = new AlarmTimers({
       clock,
       quietMs,
@@ -183,7 +184,7 @@ export class TypeAlarms {
         "a hook of an actor has not ended, and its calls wait",
       );
     this.#slow = new SlowHooks(clock, warn, type.hookTimeoutMs);
-    for (const shard of new Set(context.slots)) this.settled(shard);
+    for (const shard of new Set(context.shards)) this.settled(shard);
   }
 
   /**
@@ -323,7 +324,7 @@ export class TypeAlarms {
   }
 
   async #list(): Promise<void> {
-    const { services, slots: shards } = this.#context;
+    const { services, shards } = this.#context;
     const { clock } = services.node;
     const until = Math.ceil(wallTime(clock)) + HORIZON_MS;
     let nextAt = clock.now() + LIST_EVERY_MS;
@@ -351,9 +352,9 @@ export class TypeAlarms {
   #listKey(key: string, at: number, shards?: ReadonlySet<number>): void {
     const { collection, nameOf, node, services, type } = this.#context;
     try {
-      const shard = type.slotOf(nameOf(key));
+      const shard = type.shardOf(nameOf(key));
       if (shards?.has(shard) !== false || this.#open.has(shard)) {
-        const running = this.#context.slots[shard]?.residents.get(nameOf(key))?.stored;
+        const running = this.#context.shards[shard]?.activations.get(nameOf(key))?.stored;
         // The store lists a task as due for as long as it runs. So if the actor has running tasks, ask the instance for
         // its next alarm instead.
         if (running?.contents.runningTasks?.size) this.#timers.set(running.name, running.nextAlarm);
@@ -375,12 +376,12 @@ export class TypeAlarms {
   }
 
   #wake(name: string, done: (woken: Woken) => void): void {
-    const { services, slots: shards, type } = this.#context;
-    const shard = shards[type.slotOf(name)] as AlarmedShard;
+    const { services, shards, type } = this.#context;
+    const shard = shards[type.shardOf(name)] as AlarmedShard;
     this.#isUsed = true;
     // Drop the timer if the shard is closed on this node, or the singleton does not run. No alarm is lost: the shard's
     // alarms are looked up again when it opens, and a singleton starts by itself and then loads its alarms.
-    const isHere = shard.isOpen && (type.single === undefined || shard.residents.has(name));
+    const isHere = shard.isOpen && (type.single === undefined || shard.activations.has(name));
     if (!shard.isOpen) this.#failing.delete(name);
     if (!isHere) {
       done({ next: undefined });
@@ -388,7 +389,7 @@ export class TypeAlarms {
     }
     // If Rollcall's own alarm for lists and sends is due in a running instance, handle it directly: it needs no turn in
     // the mailbox.
-    const running = shard.residents.get(name)?.stored;
+    const running = shard.activations.get(name)?.stored;
     if (running?.wakeSectionTasks()) {
       done({ next: running.nextAlarm });
       return;
@@ -417,11 +418,11 @@ export class TypeAlarms {
     const isFailing = [...contents.alarms].some(
       ([alarm, { failures }]) => failures > Number(contents.runningTasks?.has(alarm) ?? 0),
     );
-    if (!isFailing) this.#context.troubles.end(name, ["alarm"]);
+    if (!isFailing) this.#context.actorFailures.end(name, ["alarm"]);
   }
 
   #delivery(name: string, onDone: (woken: Woken) => void): Delivery {
-    const { services, slots: shards, tasks, type } = this.#context;
+    const { services, shards, tasks, type } = this.#context;
     let instance: AlarmedInstance | undefined;
     let hasThrown = false;
     let isDone = false;
@@ -446,7 +447,7 @@ export class TypeAlarms {
       isPersonal: true,
       bytes: 0,
       invoke: async (actor, _table, _name, scope) => {
-        instance = shards[type.slotOf(name)]?.residents.get(name)?.stored;
+        instance = shards[type.shardOf(name)]?.activations.get(name)?.stored;
         if (instance === undefined) throw new Error(`${titleOf(name)} has an alarm, but no method onAlarm(name).`);
         const running = instance;
         running.wakeSectionTasks();

@@ -3,10 +3,7 @@
  * Its *address* says whose sends it holds: those to one receiver, or those to all entities of a type.
  */
 
-/**
- * The prefix that marks a list as an overflow list of sends (a backlog). The receiver's name follows in quotes, so that
- * `rollcall store rename` of an older release notices that it would miss a receiver.
- */
+/** The stored prefix that marks a list as an overflow list of sends (a backlog). The address follows in quotes. */
 const PREFIX = '\uffffsends "';
 
 export const backlogOf = (address: string): string => `${PREFIX}${address}"`;

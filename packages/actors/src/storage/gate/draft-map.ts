@@ -43,7 +43,7 @@ export class DraftMap<Value> {
   }
 
   /**
-   * @internal Whether a change that can still be undone affects the entry with this name, to detect conflicts. Without
+   * Whether a change that can still be undone affects the entry with this name, to detect conflicts. Without
    * a name: whether such a change has added or deleted any entry.
    */
   isDrafted(name: string | undefined): boolean {

@@ -101,7 +101,7 @@ export class OneDraft {
    */
   work(): Turn | undefined {
     const scope = outputScope();
-    return scope instanceof Turn && scope.gate === this.#gate ? scope : undefined;
+    return scope instanceof Turn && scope.gate.draft === this ? scope : undefined;
   }
 
   /** Returns the call or hook to which the running code belongs. Undefined if there is none, or it has ended. */

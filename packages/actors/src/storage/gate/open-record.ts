@@ -7,7 +7,7 @@ export interface Commits {
   readonly name: string;
   /** Why the last request to the store has failed. Undefined again once a request succeeds. */
   readonly problem: string | undefined;
-  /** @internal Whether the store's last error says that it is read-only, as with a full disk. */
+  /** Whether the store's last error says that it is read-only, as with a full disk. */
   readonly isReadOnly?: boolean;
   /** Schedules a commit for the writer. The queue asks the writer for its write only when the commit begins. */
   write(writer: Writer): void;
@@ -25,7 +25,7 @@ export interface OpenRecord extends StoredRecord {
   readonly permit: Permit;
   readonly commits: Commits;
   /**
-   * @internal Set if only the version of the record is known. `state` and `alarms` are then placeholders, and have to
+   * Set if only the version of the record is known. `state` and `alarms` are then placeholders, and have to
    * be read from the store again before an instance starts from this record.
    */
   readonly isUnread?: boolean;

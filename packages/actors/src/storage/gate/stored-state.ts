@@ -146,7 +146,7 @@ export function contextOf({ contexts }: StoredState, alarm: string): CallContext
 
 /**
  * Builds an alarm in memory from the store's alarm and its entry in the state's `attempts`. The entry counts only if
- * its `nextAt` is the stored time of the alarm. Otherwise an older node or SQL has set the alarm anew.
+ * its `nextAt` is the stored time of the alarm. Otherwise the alarm was set anew without its state, as with SQL.
  */
 export function alarmOf({ at: nextAt, name }: StoredAlarm, attempts: unknown): SetAlarm {
   const entries = Array.isArray(attempts) ? (attempts as Record<string, unknown>[]) : [];

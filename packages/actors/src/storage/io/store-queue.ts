@@ -67,23 +67,22 @@ export class StoreQueue {
    * was read-only, that has to be a write.
    */
   problem: string | undefined;
-  /** @internal Whether the error in {@link problem} needs a person to mend it, as a missing table does. */
+  /** Whether the error in {@link problem} needs a person to mend it, as a missing table does. */
   isMisconfigured = false;
   /**
-   * @internal
    * Whether the error in {@link problem} says that the store takes no writes. Only a successful write ends such a
    * problem.
    */
   isReadOnly = false;
   /**
-   * @internal The latest request for due alarms, of any type. The next one waits for it. After shards have moved, all
+   * The latest request for due alarms, of any type. The next one waits for it. After shards have moved, all
    * types list their alarms at once, and would otherwise leave no connection for calls.
    */
   lastAlarmPage: Promise<unknown> | undefined;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
   /**
-   * @internal The queues for the pages of stored lists (the records that hold their entries). They are separate, so
+   * The queues for the pages of stored lists (the records that hold their entries). They are separate, so
    * that no load and no write of an actor waits behind them.
    */
   readonly pages: { readonly claims: LoadQueue<StoredRecord>; readonly commits: CommitQueue };
@@ -188,7 +187,6 @@ export class StoreQueue {
   }
 
   /**
-   * @internal
    * Reads a record again, in a version that the store has confirmed to this node, so that an actor can restart while
    * the store takes no writes. The content of a version never changes, so any server may respond, even a replica.
    *
@@ -215,18 +213,18 @@ export class StoreQueue {
     return (await listing)[0] === id.key;
   }
 
-  /** @internal Lists keys of a collection, in one request. */
+  /** Lists keys of a collection, in one request. */
   keys(query: KeysQuery): Promise<readonly string[]> {
     return this.ask((store, request) => store.keys(query, request));
   }
 
-  /** @internal Adds to {@link waiting}, the number of outputs that wait for a commit. A negative number subtracts. */
+  /** Adds to {@link waiting}, the number of outputs that wait for a commit. A negative number subtracts. */
   countWaiting(outputs: number): void {
     this.waiting += outputs;
   }
 
   /**
-   * @internal Counts an operation that was refused for this reason, such as a write that is too large, for `explain()`.
+   * Counts an operation that was refused for this reason, such as a write that is too large, for `explain()`.
    */
   countRefusal(kind: keyof StoreQueue["refusals"]): void {
     this.refusals[kind]++;
@@ -240,7 +238,6 @@ export class StoreQueue {
   }
 
   /**
-   * @internal
    * Runs work on the store, and repeats it if an interruption of the store makes it fail. Gives up shortly before a
    * call would time out, or when no call waits for the `starter` any more.
    */
@@ -257,13 +254,12 @@ export class StoreQueue {
     }
   }
 
-  /** @internal Resolves when the present outage of the store is over, or at once if there is none. */
+  /** Resolves when the present outage of the store is over, or at once if there is none. */
   available(): Promise<void> {
     return this.#outage.over();
   }
 
   /**
-   * @internal
    * Checks in the background that the store is still the same database. The result shows in {@link problem}, and in the
    * store's `refusal`.
    */
@@ -308,7 +304,7 @@ export class StoreQueue {
     }
   }
 
-  explain(): StoreExplanation {
+  explain(): Omit<StoreExplanation, "tenure"> {
     const { name, problem, refusals, store, waiting } = this;
     const { id: identity, rollbacks } = store;
     return { name, ...this.#totals, refusals: { ...refusals }, waiting, problem, identity, rollbacks };
@@ -381,8 +377,8 @@ export class StoreQueue {
   }
 
   #noteConflict({ collection, key }: RecordWrite): void {
-    const older = this.store.read === undefined ? ", a restore or a failover" : "";
-    const advice = `Expect this after a correction with SQL${older}, and with older nodes after a partition or a pause`;
+    const unnoticed = this.store.read === undefined ? ", a restore or a failover" : "";
+    const advice = `Expect this after a correction with SQL${unnoticed}`;
     this.refusals.fenced++;
     this.#warn(
       { collection, key },

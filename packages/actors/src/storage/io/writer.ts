@@ -35,17 +35,16 @@ export interface Writer {
    */
   fenced?(): void;
   /**
-   * @internal Whether the queue has taken a write from this writer, and has not reported its outcome yet. If the store
+   * Whether the queue has taken a write from this writer, and has not reported its outcome yet. If the store
    * is read-only, that write already waits for the store, so the queue starts no second wait for the writer.
    */
   readonly isWriting?: boolean;
   /**
-   * @internal Tells the writer that its write has to wait, because the store is read-only. The write fails if that
+   * Tells the writer that its write has to wait, because the store is read-only. The write fails if that
    * lasts too long. An actor holds new calls back meanwhile, so that they do not see a write that may never be stored.
    */
   refused?(): void;
   /**
-   * @internal
    * Tells the writer, just before `notWritten`, that its record is certainly still as the last confirmed write has left
    * it. The actor can then restart from that record, even while the store takes no writes.
    */
@@ -56,7 +55,6 @@ export interface Writer {
    */
   readonly ownsEmptyRecord?: boolean;
   /**
-   * @internal
    * Resolves when it is certain that no later instance of the actor has loaded the record. While the renewal of the
    * node's lease is late, that is uncertain, and {@link ownsEmptyRecord} is false. The queue then waits for this,
    * instead of failing the write.
@@ -70,7 +68,6 @@ export interface Writer {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * @internal
    * How much longer than the write of a call this write may wait for an unavailable store, if it began to wait at
    * `since`. Tasks use this. The result can fall during the wait.
    */

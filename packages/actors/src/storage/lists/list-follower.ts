@@ -31,7 +31,6 @@ type Place = Omit<ListCursor, "taken">;
  * - If the method runs again and returns without `followList`, the stream fails with `INVALID_ACTOR`.
  * - If `replaceEntry` changes an entry that the reader has got already, the reader does not get the new entry.
  * - After `erase`, the repeated call starts the entity again, and the stream fails with `INVALID_ARGUMENTS`.
- * - A reader on a release without `followList` gets an ordinary stream, which ends when the actor moves.
  */
 export async function* follow<Entry>(list: FollowedList<Entry>, from: number): AsyncGenerator<[number, Entry], never> {
   const progress = streamProgress();

@@ -11,7 +11,6 @@ const MAX_BYTES = 40_000_000;
  */
 export type Buckets = Map<number, DataView>;
 
-/** @internal */
 declare module "../../kernel/index.js" {
   interface SharedServices {
     readonly bucketCache: BucketCache;

@@ -78,8 +78,8 @@ export class ReceiptIndex {
 
   /**
    * Prepares the index for lookups: loads its recent pieces (the runs of the present segment), and indexes the receipts
-   * that no stored piece covers yet, including those that an older node has stored without an index. The receipts must
-   * not change meanwhile.
+   * that no stored piece covers yet, such as those of a record in format 2, which has no index. The receipts must not
+   * change meanwhile.
    */
   async load(): Promise<void> {
     const [sections, { pages }, { runs }] = [this.#sections, this.#rules, this.#names];

@@ -115,8 +115,8 @@ export class Receipts {
   }
 
   /**
-   * Called after the record is loaded. Removes an index whose receipts are gone: an older node may have let the
-   * receipts expire, and does not know their index.
+   * Called after the record is loaded. Removes an index whose receipts are gone, which a record can have if it was
+   * last written in format 2.
    */
   loaded(): void {
     if (this.#gate.failure === undefined && staleIndexLists(this.#sections).length > 0) this.#tidy();

@@ -1,8 +1,7 @@
 /**
  * Keeps scheduled jobs apart from the entities of a type that is named "job". Both have their records in the same
- * collection, because earlier releases store them that way. If a job and an entity (the two *sharers*) want the same
- * key, the later one gets that key with a prefix that no other stored key has, so that they do not overwrite each
- * other.
+ * collection, which is a part of the stored form. If a job and an entity (the two *sharers*) want the same key, the
+ * later one gets that key with a prefix that no other stored key has, so that they do not overwrite each other.
  */
 import type { KeysQuery, RecordId, StoredRecord } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";

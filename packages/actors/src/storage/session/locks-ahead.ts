@@ -37,11 +37,11 @@ export class LocksAhead {
    * @param types the number of types that use the store
    */
   missed(owner: LockOwner, types: number): void {
-    if (owner.openSlots === undefined) return;
+    if (owner.openShards === undefined) return;
     const misses = (this.#misses.get(owner.name) ?? 0) + 1;
     this.#misses.set(owner.name, misses);
     if (misses % MISSES !== 0 || misses < Math.min(MISSES * types, WIDELY_USED.least) || this.#due.has(owner)) return;
-    const open = owner.openSlots();
+    const open = owner.openShards();
     if (misses >= Math.min(MISSES * types, WIDELY_USED.share * open.length)) this.#due.set(owner, [...open]);
   }
 
@@ -53,7 +53,7 @@ export class LocksAhead {
   fill(room: number, acquire: (owner: LockOwner, shard: number) => boolean): void {
     let added = 0;
     for (const [owner, shards] of this.#due) {
-      const open = new Set(owner.openSlots?.());
+      const open = new Set(owner.openShards?.());
       for (let shard = shards.pop(); shard !== undefined; shard = shards.pop())
         if (open.has(shard) && acquire(owner, shard) && ++added >= room) return;
       this.#due.delete(owner);

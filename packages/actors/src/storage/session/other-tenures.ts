@@ -56,7 +56,6 @@ export interface OtherTenuresContext {
  */
 export class OtherTenures {
   /**
-   * @internal
    * When this node last found that the session lease of another node had expired, as it does after a crash.
    */
   expiredAt = -Infinity;
@@ -96,7 +95,6 @@ export class OtherTenures {
   }
 
   /**
-   * @internal
    * Notes that a member has given up its session lease, so that the lease can be revoked without waiting for its
    * expiry.
    */
@@ -115,7 +113,6 @@ export class OtherTenures {
   }
 
   /**
-   * @internal
    * Whether a lock dates from the period (term) of the session lease that its holder was in when it went missing. Only
    * such a lock shows who has run the shard last. A node does not remove the locks of its earlier terms, so these can
    * name a node that has long ceased to run the shard.

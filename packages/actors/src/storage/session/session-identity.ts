@@ -57,9 +57,9 @@ export class SessionIdentity {
       proofs: this.#proofs,
       tenure: tenure.key,
       owner: owner.name,
-      onAside: () => {
-        owner.host?.setMismatch(agreement.isAside);
-        owner.standAside(agreement.isAside || isCordoned());
+      onCordoned: () => {
+        owner.host?.setMismatch(agreement.isCordoned);
+        owner.setCordoned(agreement.isCordoned || isCordoned());
       },
       onWanted: () => {
         for (const each of this.#agreements.values()) each.want();

@@ -42,7 +42,7 @@ export interface LockOwner {
    */
   demand(shard: number): "call" | "start" | "alarm";
   /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
-  openSlots?(): readonly number[];
+  openShards?(): readonly number[];
   /**
    * Tells the type, singleton or job that this node has lost the lock of a shard, because its session lease has ended.
    * The actors of the shard can send nothing any more.
@@ -55,7 +55,6 @@ export interface LockOwner {
    */
   vacate(shard: number, isUrgent: boolean): void;
   /**
-   * @internal
    * Decides whether this node serves the keys of this type, singleton or job, from what the storage reports about the
    * node's health.
    */
@@ -64,21 +63,18 @@ export interface LockOwner {
    * Tells the type, singleton or job that this node cannot use its store and leaves the keys to other hosts, or (false)
    * that it takes a share again.
    */
-  standAside(isAside: boolean): void;
+  setCordoned(isCordoned: boolean): void;
   /**
-   * @internal
    * Stops the actors that still wait for their records, so that they do not hold up the move. Called when this node
    * gives up its keys because its event loop is blocked nearly all the time.
    */
   haltLoads?(): void;
   /**
-   * @internal
    * Whether this is a job that is running now. It stays on a node whose event loop is blocked, because its own work may
    * cause the blocks.
    */
   readonly isBusy?: boolean;
   /**
-   * @internal
    * Whether the node has to renew its session lease even while no actor runs, so that it keeps its locks, as while a
    * singleton restarts.
    */
@@ -96,9 +92,9 @@ export class NotInheritedError extends Error {}
 
 /**
  * The kinds of store requests for shard locks. The locks that need the same kind (lane) are batched. `watch` only reads
- * whether a member still holds a lock. `release spare` is no longer used.
+ * whether a member still holds a lock.
  */
-export type Lane = "acquire" | "acquire ahead" | "watch" | "release" | "release spare";
+export type Lane = "acquire" | "acquire ahead" | "watch" | "release";
 
 /** A commit that locks a free shard for this node. */
 export interface LockWrite {
@@ -167,7 +163,6 @@ export class ShardLock {
   /** Whether the next attempt locks the shard in advance, although no actor waits for it. */
   #isAhead = false;
   /**
-   * @internal
    * Set if this node has allowed a member to overwrite the lock without waiting for its release (see {@link cede}).
    * This node leaves the lock's record alone until that time, because touching it would make the member's commit fail.
    */
@@ -198,7 +193,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * The type, singleton or job that has used the lock last. When that has stopped on this node, the lock can be
    * forgotten.
    */
@@ -207,7 +201,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * Whether the node may drop this object from memory: the lock is free and unused, and there is no recent dispute with
    * another cluster to remember.
    */
@@ -268,7 +261,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * Fails a pending attempt to take over the lock from a node that is down, if the lock turns out to be free, or
    * `holder` is not such a node.
    *
@@ -284,7 +276,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * Registers a listener for the commit that locks the shard, so that a load can begin beside that commit. The listener
    * is called only if the first attempt for the waiting actors finds the shard free.
    */
@@ -293,7 +284,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * Tells the listeners of {@link onWrite} that the commit of the lock was sent, so that actors can begin to load. Does
    * so only in the first attempt.
    */
@@ -302,7 +292,6 @@ export class ShardLock {
   }
 
   /**
-   * @internal
    * Lets a member take a lock that this node is giving back. To use the shard again, this node has to lock it anew.
    *
    * @returns false if this node still needs the lock

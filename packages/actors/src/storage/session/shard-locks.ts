@@ -52,20 +52,17 @@ export interface ShardLocksContext {
    */
   readonly mayHaveRival: () => boolean;
   /**
-   * @internal
    * Whether this node is leaving, and may skip the release of single locks, because the end of its session lease frees
    * them all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster
-   * may exist, or a member is of a release that cannot ask.
+   * may exist.
    */
   readonly isLeaving: () => boolean;
   /**
-   * @internal
    * The number of types, singletons and jobs that use the store. The more there are, the slower each locks shards in
    * advance.
    */
   readonly types: () => number;
   /**
-   * @internal
    * Asks the member that holds locks to hand them over directly, which is faster than waiting for their release.
    */
   readonly handover: Pick<LockHandover, "ask">;
@@ -152,7 +149,6 @@ export class ShardLocks {
   }
 
   /**
-   * @internal
    * Takes over the lock of a shard that does not run on this node yet, but only from a node that `isFrom` accepts, and
    * only if that node still held the lock when it went missing. Such a lock shows that no other member runs the shard,
    * so the shard can start without the consent of members that do not respond.
@@ -196,7 +192,6 @@ export class ShardLocks {
   }
 
   /**
-   * @internal
    * Notes that a type, singleton or job has stopped on this node, so that its locks are dropped from memory after their
    * release.
    */
@@ -206,7 +201,6 @@ export class ShardLocks {
   }
 
   /**
-   * @internal
    * Fails the actors of a type, singleton or job that wait for shard locks, because this node gives up their keys.
    */
   failWaiting(owner: LockOwner, error: Error): void {
@@ -214,7 +208,6 @@ export class ShardLocks {
   }
 
   /**
-   * @internal
    * Responds to a member that asks for locks: lets it take those that this node is giving back. See
    * {@link ShardLock.cede}.
    *

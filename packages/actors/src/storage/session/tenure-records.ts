@@ -76,7 +76,7 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     });
   }
 
-  static slots(requests: StoreQueue, system: string): Records<ShardRecord> {
+  static shardLocks(requests: StoreQueue, system: string): Records<ShardRecord> {
     return new Records<ShardRecord>(requests, `${system}/$/slots`, ({ tenure, term }) => {
       return typeof tenure === "string" && Number.isFinite(term);
     });
@@ -166,7 +166,7 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     throw new Error(`${what}. Upgrade Rollcall on this node, or delete the record if it is damaged`);
   }
 
-  /** @internal The id in the store of the record with this key. */
+  /** The id in the store of the record with this key. */
   readonly idOf = (key: string): RecordId => ({ collection: this.#collection, key });
 }
 

@@ -67,13 +67,11 @@ export class Tenure {
    */
   isUnavailable = false;
   /**
-   * @internal
    * When the store last became unavailable to this node. A member that has joined about then or later may have been
    * started to replace this node, and may get its keys even before it is ready. See `Witnesses`.
    */
   lostAt = -Infinity;
   /**
-   * @internal
    * The latency of the store, to which timeouts and batch sizes adapt: the duration of the faster one of the last two
    * renewals, in milliseconds.
    */
@@ -140,7 +138,6 @@ export class Tenure {
   }
 
   /**
-   * @internal
    * Whether the store is slow for this node: the latest request for the lease was late, or the last renewal has taken
    * longer than the time between two renewals. It helps to decide whether a node with a blocked event loop gives up its
    * keys.
@@ -201,7 +198,6 @@ export class Tenure {
   }
 
   /**
-   * @internal
    * Gives up the session lease, and with it all shard locks, at once and without a request to the store. Returns what
    * the members have to know to revoke the lease before it expires.
    */

@@ -41,13 +41,12 @@ export class Term {
     return this.#phase !== "current";
   }
 
-  /** @internal Why the renewal of the session lease is late, as part of a sentence for an error message. */
+  /** Why the renewal of the session lease is late, as part of a sentence for an error message. */
   get reason(): string {
     return this.#whyLate();
   }
 
   /**
-   * @internal
    * Whether the actors that were loaded in this period of the session lease may act, have to wait for a renewal, or
    * have to fail.
    */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf, DistributedActor, withOptions } from "../../../src/index.js";
+import { DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { pair } from "../../support/pair.js";
 
 describe("after the process of an actor has died", () => {

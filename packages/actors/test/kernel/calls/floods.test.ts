@@ -2,8 +2,8 @@ import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { noDowning } from "../../../../cluster/src/index.js";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf } from "../../../src/extension.js";
 import { DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 
 class Sink extends DistributedActor.with("take") {
   take(bytes: Uint8Array): number {

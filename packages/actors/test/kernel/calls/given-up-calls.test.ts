@@ -1,7 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf, carry, DistributedActor, withOptions } from "../../../src/index.js";
+import { carry, DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { pair } from "../../support/pair.js";
 
 describe.each(["local", "remote"] as const)("a call to a %s actor", (which) => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { actorsOf, type CallObserver, DistributedActor, withOptions } from "../../../src/index.js";
+import { type CallObserver, DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { pair } from "../../support/pair.js";
 
 /** Writes down the calls that it is told of. */

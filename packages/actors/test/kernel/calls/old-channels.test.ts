@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf } from "../../../src/extension.js";
 import { DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { NumberedCalls } from "../../../src/kernel/calls/numbered-calls.js";
 import type { Peers } from "../../../src/kernel/calls/peers.js";
 import { epochAfter } from "../../../src/kernel/wire/records.js";

@@ -3,7 +3,8 @@ import { EventEmitter, on } from "node:events";
 import { type Clock, sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf, carry, DistributedActor, withOptions } from "../../../src/index.js";
+import { carry, DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 
 const tenant = new AsyncLocalStorage<string>();
 

@@ -1,8 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ClusterSettings } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { actorsOf } from "../../../src/extension.js";
 import { type CallInterceptor, DistributedActor, wireType } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { pair } from "../../support/pair.js";
 
 const never = () => new Promise<never>(() => {});

@@ -2,8 +2,8 @@ import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf } from "../../../src/extension.js";
 import { DistributedActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 
 const NEVER = Number.POSITIVE_INFINITY;
 const PATIENT = { timeoutMs: 60_000 };

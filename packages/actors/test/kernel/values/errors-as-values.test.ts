@@ -107,7 +107,7 @@ describe("the arguments of calls with one idempotency key", () => {
     return await world.clock.settle(call(second).catch(({ code }) => code));
   };
 
-  it("are the same if only the code of an error differs, as in the receipts of earlier releases", async () => {
+  it("are the same if only the code of an error differs, because stored receipts ignore it", async () => {
     expect(await repeat(new Error("no"), new Refused("no"))).toBe("done");
   });
 

@@ -1,5 +1,5 @@
 import { withOptions } from "@rollcall/cluster/actors";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { expect, it } from "vitest";
 import { leaveWithin } from "../../../../cluster/test/sides/leave-within.js";
 import { unplug } from "../../../../cluster/test/sides/support.js";

@@ -12,7 +12,7 @@ class Echo extends DistributedActor.with("echo") {
 
 type Use = (system: ClusterSystem, options: object) => unknown;
 
-describe("a misspelt option that earlier releases have accepted", () => {
+describe("a misspelt option of a spawn, a singleton or a proxy", () => {
   it.each<[string, Use, string, string]>([
     ["spawn", (system, options) => system.spawn({ actor: Echo, ...options }).echo(), "mailboxsize", "mailboxSize"],
     [
@@ -22,8 +22,6 @@ describe("a misspelt option that earlier releases have accepted", () => {
       "store",
     ],
     ["entities().proxy", (system, options) => entities(system).proxy("echo", Echo, options), "placment", "placement"],
-    ["a wait for members", ({ cluster }, options) => cluster.joined(options), "timeout", "timeoutMs"],
-    ["a wait for members", ({ cluster }, options) => cluster.waitFor({ atLeast: 1, ...options }), "state", "status"],
   ])("of %s gives one warning with the right name, and the program goes on", async (owner, use, typed, meant) => {
     await using world = new StoredWorld();
     const { system } = await world.add();
@@ -44,14 +42,4 @@ describe("a misspelt option that earlier releases have accepted", () => {
       expect(await world.outcome(withOptions(echo, { timeout: 1 } as object).echo())).toBe("echo");
     expect(warn.mock.calls).toEqual([[expect.stringContaining("Did you mean timeoutMs?")]]);
   });
-});
-
-it("a wait for members ends after timeoutMs, as after withinMs", async () => {
-  await using world = new StoredWorld();
-  const { cluster } = (await world.add()).system;
-  for (const options of [{ timeoutMs: 100 }, { withinMs: 100 }]) {
-    const waits = [cluster.joined("10.0.0.9:7337", options), cluster.waitFor({ atLeast: 2, ...options })];
-    const codes = Promise.all(waits.map((wait) => wait.catch((error) => error.code)));
-    expect(await world.clock.settle(codes, 200)).toEqual(["WAIT_TIMED_OUT", "WAIT_TIMED_OUT"]);
-  }
 });

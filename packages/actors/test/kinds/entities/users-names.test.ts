@@ -1,5 +1,5 @@
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { actorsOf } from "@rollcall/cluster/extension";
+import { actorsOf } from "@rollcall/cluster/internal";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";

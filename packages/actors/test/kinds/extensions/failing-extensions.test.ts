@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { type ActorServices, actorsOf } from "../../../src/extension.js";
+import { type ActorServices, actorsOf } from "../../../src/internal.js";
 
 const TOPIC = "$broken";
 

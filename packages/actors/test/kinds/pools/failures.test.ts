@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf, isSafeToRepeat, stopActor, withOptions } from "../../../src/index.js";
+import { isSafeToRepeat, stopActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { errorOf, hire, outcomes, staffed, WORKERS } from "../../support/workers.js";
 
 type World = Awaited<ReturnType<typeof staffed>>;

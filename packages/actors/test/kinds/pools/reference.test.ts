@@ -2,7 +2,8 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { inspect } from "node:util";
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { type ActorRef, actorsOf, type CallInterceptor, carry, stopActor, withOptions } from "../../../src/index.js";
+import { type ActorRef, type CallInterceptor, carry, stopActor, withOptions } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { errorOf, hire, outcomes, staffed, WORKERS, Worker } from "../../support/workers.js";
 
 async function read(stream: AsyncIterable<number>): Promise<number[]> {

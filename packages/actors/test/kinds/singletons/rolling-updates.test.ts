@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { actorsOf, DistributedActor, onLeader, onOldest, type SingletonAllocation } from "../../../src/index.js";
+import { DistributedActor, onLeader, onOldest, type SingletonAllocation } from "../../../src/index.js";
 
 interface Log {
   /** The version of the node of each instance. */
@@ -37,14 +37,13 @@ class Clerk extends DistributedActor.with("where") {
 function deployment(world: Simulation, allocation?: SingletonAllocation) {
   const log: Log = { starts: [], active: 0, most: 0 };
   const systems: ClusterSystem[] = [];
-  const add = async (version: string | undefined, { host = "", isOldRelease = false } = {}) => {
+  const add = async (version: string | undefined, { host = "" } = {}) => {
     const system = await world.start({
       ...(host && { host }),
       configure: ({ node }) => Object.assign(node, { version }),
     });
     if (systems[0] !== undefined) await world.join([system], systems[0]);
     systems.push(system);
-    if (isOldRelease) vi.spyOn(actorsOf(system), "advertise").mockReturnValue(() => {});
     system.singleton.host("clerk", { actor: Clerk, ...(allocation && { allocation }) }, log, version);
     await world.clock.advance(3_000);
     return system;
@@ -90,14 +89,13 @@ describe("a singleton", () => {
   });
 
   it.each([
-    ["it has onLeader()", onLeader(), "1", false],
-    ["a host has no version", undefined, undefined, false],
-    ["a host runs an older release", undefined, "1", true],
-  ])("stays on the leader if %s", async (_, allocation, version, isOldRelease) => {
+    ["it has onLeader()", onLeader(), "1"],
+    ["a host has no version", undefined, undefined],
+  ])("stays on the leader if %s", async (_, allocation, version) => {
     await using world = new Simulation();
     const { add, log } = deployment(world, allocation);
     await add("1");
-    await add(version, { isOldRelease });
+    await add(version);
     await add("2");
     expect(log.starts).toEqual(["1"]);
   });

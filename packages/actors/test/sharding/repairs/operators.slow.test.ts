@@ -63,7 +63,7 @@ describe("a release with a migration", () => {
     expect(await world.outcome(readAll(boxes.keys()))).toEqual([]);
   });
 
-  it("warns of an alarm for which an older release has stored no number of migrations", async () => {
+  it("warns of an alarm that is stored without a number of migrations", async () => {
     await using world = new StoredWorld({ migrations: CURRENCY });
     await world.plant("a", null, [{ name: "end", at: Math.ceil(world.now) + DAY_MS }]);
     expect(await world.run((await world.add()).boxes.get("a"), valuesOf)).toEqual({});

@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { actorsOf } from "@rollcall/cluster/extension";
 import type { ExtensionExplanations } from "@rollcall/cluster/internal";
+import { actorsOf } from "@rollcall/cluster/internal";
 import type { Store } from "@rollcall/core/store";
 import { type EntityType, entities } from "@rollcall/entities";
 import { SimulatedCluster } from "@rollcall/testkit";

@@ -1,5 +1,4 @@
-import { actorsOf } from "@rollcall/cluster/extension";
-import { NodeStorage } from "@rollcall/cluster/internal";
+import { actorsOf, NodeStorage } from "@rollcall/cluster/internal";
 import { defineBackend } from "@rollcall/core/backend";
 import { rendezvous } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";

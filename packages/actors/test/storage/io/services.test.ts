@@ -25,8 +25,8 @@ class Services extends SimulatedCluster {
   isAvailable = true;
   readonly #listed = new Map<string, { readonly service: string; readonly endsAt: number }>();
 
-  /** @param isOlder whether the node does not record its service */
-  async node(service: string, isOlder = false) {
+  /** @param lacksRecord whether the node does not record its service */
+  async node(service: string, lacksRecord = false) {
     const { clock } = this;
     let system: ClusterSystem | undefined;
     const discovery = defineDiscovery({
@@ -43,7 +43,9 @@ class Services extends SimulatedCluster {
         unregister: async ({ id = "" }) => void this.#listed.delete(id),
       },
     });
-    const sharedStore = isOlder ? undefined : { service, separatedBy: "another schema", nodes: () => this.#nodes() };
+    const sharedStore = lacksRecord
+      ? undefined
+      : { service, separatedBy: "another schema", nodes: () => this.#nodes() };
     const open = () => ({ discovery, sharedStore, store: this.store.connect(clock, service) });
     system = await this.start({
       configure(settings) {
@@ -67,13 +69,16 @@ class Services extends SimulatedCluster {
 }
 
 describe("another service on the same database", () => {
-  it.each([false, true])("is refused the records of an idle cluster (of an older release: %s)", async (isOlder) => {
-    await using world = new Services();
-    const production = await world.node("production", isOlder);
-    await world.clock.advance(60_000);
-    await expect((await world.node("staging")).add(-30)).rejects.toThrow(REFUSED);
-    expect(await production.add(100)).toBe(100);
-  });
+  it.each([false, true])(
+    "is refused the records of an idle cluster (without a service record: %s)",
+    async (lacksRecord) => {
+      await using world = new Services();
+      const production = await world.node("production", lacksRecord);
+      await world.clock.advance(60_000);
+      await expect((await world.node("staging")).add(-30)).rejects.toThrow(REFUSED);
+      expect(await production.add(100)).toBe(100);
+    },
+  );
 
   it("runs no stored singleton, worker, job or alarm", async () => {
     await using world = new Services();

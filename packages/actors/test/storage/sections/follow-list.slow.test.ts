@@ -296,7 +296,7 @@ it("wrong uses of followList are refused", async () => {
   expect(await world.outcome(log.outside())).toBe("INVALID_ACTOR");
 });
 
-it("a reader that sends no cursor, as older releases do, has an ordinary stream", async () => {
+it("a reader that sends no cursor has an ordinary stream", async () => {
   await using world = await setUp();
   const { log, step, system } = world;
   const open = async () => targetOf((await targetOf(log as never).call("events", [], undefined)) as AnyActorRef);

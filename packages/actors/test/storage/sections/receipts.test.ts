@@ -74,7 +74,7 @@ describe("a call with an idempotencyKey", () => {
     expect(await world.outcome(Promise.all([keyed(node).run(script), keyed(node).run(script)]))).toEqual([0, 0]);
   });
 
-  it("is remembered for its lifetime, after which the record has the format of earlier releases", async () => {
+  it("is remembered for its lifetime, after which the record has format 1 again", async () => {
     await using world = new StoredWorld({ receiptLifetimeMs: 60_000, idleMs: 5_000 });
     const node = await world.add();
     await world.outcome(Promise.all(keysUpTo(200).map((key) => keyed(node, key).add())));

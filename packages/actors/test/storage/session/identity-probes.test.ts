@@ -1,6 +1,6 @@
 import { SimulatedCluster } from "@rollcall/testkit";
 import { expect, it, vi } from "vitest";
-import { actorsOf } from "../../../src/index.js";
+import { actorsOf } from "../../../src/internal.js";
 import { IdentityProbes } from "../../../src/storage/session/identity/identity-probes.js";
 
 it("a host says what it reads in its store to a peer that is not in its membership yet", async () => {

@@ -1,6 +1,6 @@
 import { addressOf, count } from "@rollcall/core/internal";
 import type { MethodFigures, NodeReport, NodesReport } from "@rollcall/management";
-import { failingNodesText, outcomesOf, summariseCalls } from "@rollcall/management/internal";
+import { failingNodesText, summariseCalls } from "@rollcall/management/internal";
 import type { Palette } from "../../terminal/terminal.js";
 import { columns, systemOf, wrap } from "../../terminal/text.js";
 
@@ -51,7 +51,7 @@ function nodeRow(report: NodeReport): string[] {
   const { error, eventLoopDelayMs = 0, explanation, memory, node, uptimeMs = 0 } = report;
   if (error !== undefined || explanation === undefined) return [addressOf(node), "no report"];
   // The same minutes as in the table of methods.
-  const minutes = outcomesOf(report)?.minutes ?? [];
+  const minutes = report.madeCalls?.minutes ?? [];
   const sum = (name: "calls" | "errors") => minutes.reduce((total, minute) => total + minute[name], 0);
   return [
     addressOf(node),

@@ -48,8 +48,7 @@ async function ask(): Promise<void> {
     const [cluster, { nodes: reports, leftOut }, keysReport] = await Promise.all([
       access.read<MembersReport>("members", signal),
       access.read<NodesReport>("nodes", signal),
-      // Behind a load balancer, a node of an older release may get the request.
-      access.read<KeysReport>("keys", signal).catch(() => keys),
+      access.read<KeysReport>("keys", signal),
     ]);
     keys = keysReport;
     panel.refresh();

@@ -88,7 +88,7 @@ export class ClusterShell implements Joiner, MembershipView {
     const withinMs = this.#parts.context.settings.association.handshakeTimeoutMs;
     const probe = () => this.core.table.get(peer.id);
     const stalled = () => `${peer} finished the handshake but did not send its membership. ${PACKET_SIZE_HINT}.`;
-    await this.waits.until(probe, { withinMs, signal }, stalled);
+    await this.waits.until(probe, { timeoutMs: withinMs, signal }, stalled);
     return { kind: "joined", nodeId: peer.id };
   }
 

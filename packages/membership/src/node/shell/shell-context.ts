@@ -50,7 +50,7 @@ export type NodeStanding = "member" | "unknown" | "gone";
 
 /** What a node needs to keep the cluster record. */
 export interface RecordPart {
-  /** The options from which the times of the sides follow while leases decide. They have to be those of older nodes. */
+  /** The options from which the times of the sides follow while leases decide. Nodes without the record use the same. */
   readonly leaseDetector: SwimOptions;
   keeper(context: RecordKeeperContext): RecordKeeper;
 }

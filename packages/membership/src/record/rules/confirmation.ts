@@ -142,13 +142,13 @@ export class Confirmation {
   /**
    * Whether this node may run its instances for `electionMs` longer without the registry, because its side is a
    * majority, and every node that could remove it waits that much longer. A missing member counts even if it is
-   * joining, because the other side may have admitted it. A member whose entry has no `promise` is of an older release,
-   * which would not wait.
+   * joining, because the other side may have admitted it. A member that the record does not list may not use the
+   * record, and would not wait.
    */
   #outlastsElection(record: ClusterRecord | undefined): boolean {
     const { side } = this.#context;
-    const promising = new Set(record?.members.flatMap(({ id, promise }) => (promise ? id : [])));
+    const listed = new Set(record?.members.map(({ id }) => id));
     const mayAccuse = [...side.missing].map(([{ node }]) => node.id);
-    return side.weight.size > mayAccuse.length && [side.selfId, ...mayAccuse].every((id) => promising.has(id));
+    return side.weight.size > mayAccuse.length && [side.selfId, ...mayAccuse].every((id) => listed.has(id));
   }
 }

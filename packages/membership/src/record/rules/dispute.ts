@@ -106,8 +106,7 @@ export class Dispute {
 
   /**
    * Whether most listed nodes are silent. They may then be a majority, which runs its instances for `electionMs`
-   * longer, so this node has to wait longer before it removes them. False if all of them are of an older release
-   * (without a `promise`), which does not take that extra time.
+   * longer, so this node has to wait longer before it removes them.
    */
   #missesMost({ members }: ClusterRecord): boolean {
     const { accusations, side } = this.#context;
@@ -115,7 +114,7 @@ export class Dispute {
     const silent = listed.filter(
       ({ id }) => !side.has(id) && !accusations.isEnded({ id, hasEnded: side.missing.hasEnded(id) }),
     );
-    return 2 * silent.length > listed.length && silent.some(({ promise }) => promise !== undefined);
+    return 2 * silent.length > listed.length;
   }
 
   #speaker(): Speaker {

@@ -111,7 +111,7 @@ export class Succession {
 
   /**
    * What this node waits for before it can join or replace the recorded cluster, as a sentence for the user. Undefined
-   * if this node is not trying to, or the record lists no node, or one of an older release (without a `promise`).
+   * if this node is not trying to, or the record lists no node, or one without a `promise`.
    */
   describe(record: ClusterRecord | undefined, now: number): string | undefined {
     const promise = promiseOf(record);

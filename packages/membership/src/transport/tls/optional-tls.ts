@@ -18,8 +18,7 @@ export function detectTls(socket: Socket, onDetected: (isTls: boolean) => void):
 /**
  * Dials again without TLS only if the peer has responded with other bytes than TLS, as every node without it does.
  *
- * A refused certificate stays an error. A release without `settings.transition` reports the first attempt as
- * `NOT_UNDERSTOOD`, and accepts the second connection.
+ * A refused certificate stays an error.
  */
 export async function preferTls(secure: Promise<Connection>, plain: () => Promise<Connection>): Promise<Connection> {
   try {
@@ -27,7 +26,7 @@ export async function preferTls(secure: Promise<Connection>, plain: () => Promis
   } catch (error) {
     if (!isClusterError(error)) throw error;
     if (error.code === "TLS_PLAINTEXT") return plain();
-    // A reset as the cause would suggest that the process has ended. But an older node without TLS closes with unread
+    // A reset as the cause would suggest that the process has ended. But a node without TLS can close with unread
     // bytes, and the reset can overtake its response.
     throw error.code === "TLS_FAILED" ? new ClusterError(error.code, error.message) : error;
   }

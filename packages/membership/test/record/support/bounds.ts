@@ -239,7 +239,7 @@ const FEW_SPANS = spans([0, 4_000], [5_000, FOR_GOOD]);
 /** A few seconds. */
 export const QUICK_FAMILIES: readonly Family[] = [
   partition("a b", MANY_SPANS),
-  ...["a", "a:older"].map(newcomer),
+  ...["a", "a:unpromised"].map(newcomer),
   twoOutages("a"),
   ...["a", "a b", "a b@a"].map(lostLease),
   ...["a", "a b@a"].map(failingWrites),
@@ -260,7 +260,6 @@ export const NIGHTLY_FAMILIES: readonly Family[] = [
 
   partition("a b c", FEW_SPANS, 400),
   partition("a b@a c@a", FEW_SPANS),
-  partition("a b c:older", FEW_SPANS),
   ...["a b c", "a b@a c@a"].map(newcomer),
   joinDuringPartition("a b c"),
 ];

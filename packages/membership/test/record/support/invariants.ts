@@ -70,9 +70,9 @@ export class OneInstance implements Observer {
       const member = former.table.get(self.id);
       return member !== undefined && counts(member);
     });
-    const { release, withoutRegistry } = former.options;
+    const { withoutRegistry } = former.options;
     const isOneMachine = members.every(({ self }) => self.host === former.self.host);
-    if (members.includes(taker) || withoutRegistry === "suspend" || (isOneMachine && release === "current"))
+    if (members.includes(taker) || withoutRegistry === "suspend" || (isOneMachine && withoutRegistry === "auto"))
       return false;
     const outages = members.map((member) => this.#outages.get(member) ?? { from: Infinity, until: Infinity });
     const until = Math.min(agenda.now, ...outages.map((outage) => outage.until));

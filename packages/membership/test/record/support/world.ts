@@ -6,6 +6,8 @@ import { ModelRegistry, type RegistryLink, TTL_MS } from "./model-registry.js";
 
 /** `cluster` ends just after the first renewal of the lease. */
 const FORMED_MS = TTL_MS / 3 + 100;
+/** A value that no node understands, so that the entry counts as one without a promise. */
+const NO_PROMISE = "none" as never;
 const PORT = 7337;
 /** More events than this without progress of the time are a loop. */
 const EVENTS_AT_ONCE = 10_000;
@@ -47,7 +49,7 @@ export class World {
    * | `drop-lease` | the registry loses the lease of the formation |
    * | `wait 1000` | lets milliseconds pass |
    *
-   * A name in `cluster` and `start` can end in `:older`, `:oldest`, `:refused` or `:suspend`.
+   * A name in `cluster` and `start` can end in `:unpromised`, `:recordless`, `:refused` or `:suspend`.
    */
   run(command: string): void {
     const [verb, ...words] = command.split(" ");
@@ -120,8 +122,8 @@ export class World {
       name,
       host: `host-${other}`,
       port: relation === "@" ? PORT + this.nodes.length : PORT,
-      withoutRegistry: flags.includes("suspend") ? "suspend" : flags.includes("older") ? "continue" : "auto",
-      release: flags.includes("older") ? "older" : flags.includes("oldest") ? "oldest" : "current",
+      withoutRegistry: flags.includes("suspend") ? "suspend" : flags.includes("unpromised") ? NO_PROMISE : "auto",
+      keepsRecord: !flags.includes("recordless"),
       isRefused: flags.includes("refused"),
     };
     const { agenda, network, observers, registry } = this;

@@ -33,11 +33,11 @@ export class ShardKeys extends DistributedActor.with("has", "page", "stored") {
     super();
     this.#group = group;
     this.#shard = shard;
-    shard.states.expire(shard.residents);
+    shard.states.expire(shard.activations);
   }
 
   async has(name: string): Promise<boolean> {
-    const { residents: activations, states } = this.#shard;
+    const { activations, states } = this.#shard;
     if (activations.has(name) || states.has(name) || states.alarms.of(name) !== undefined) return true;
     return (await this.#group.storage?.has(keyOf(this.#group.type.name, name))) === true;
   }
@@ -49,7 +49,7 @@ export class ShardKeys extends DistributedActor.with("has", "page", "stored") {
 
   /** The next names in alphabetical order. So a listing can go on when the shard has moved. */
   page(after: string): Page {
-    const { residents: activations, states } = this.#shard;
+    const { activations, states } = this.#shard;
     const names = new Set([...activations.keys(), ...states.names, ...(states.alarms.packed?.keys() ?? [])]);
     return { ...pageOf(names, after), hasStore: this.#group.type.storage?.store !== undefined };
   }

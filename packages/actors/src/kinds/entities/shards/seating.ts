@@ -134,7 +134,7 @@ function taggedSeats(oldestFirst: readonly Host[]): Map<Host, number> {
     if (host.seatTag === "spare") continue;
     const seat = host.seatTag ?? seatOfAddress(host.member.node.address);
     const holder = holders.get(seat);
-    // Two hosts that advertise no seat both keep the seat of their address, as they do for a node of an older release.
+    // Two hosts that advertise no seat both keep the seat of their address, even if their addresses have the same hash.
     if (holder !== undefined && (holder.seatTag ?? host.seatTag) !== undefined) continue;
     holders.set(seat, host);
     seated.set(host, seat);

@@ -57,7 +57,7 @@ export class VacatedShards {
   }
 }
 
-function isVacant({ host, number, residents, states }: Shard): boolean {
+function isVacant({ host, number, activations, states }: Shard): boolean {
   if (!states.isEmpty || host.states.knows(host.protocol.stateName(host.type.name, number))) return false;
-  return [...residents.values()].every(({ mayRunCode }) => !mayRunCode);
+  return [...activations.values()].every(({ mayRunCode }) => !mayRunCode);
 }

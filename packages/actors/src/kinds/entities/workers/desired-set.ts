@@ -87,7 +87,7 @@ export class DesiredSet {
     try {
       let names = new Set<string>();
       let state: string | null = null;
-      await this.#group.storage?.rewriteRoster(this.#shard, (record) => {
+      await this.#group.storage?.rewriteDesiredWorkers(this.#shard, (record) => {
         // Do not write after a move: the next owner may already have read the keys.
         if (this.#isEnded) throw new Error("the shard has moved");
         changes = this.#changes.splice(0);
@@ -155,7 +155,7 @@ export class DesiredSet {
       if (this.#isEnded) return;
       this.#compareLater();
       // Reload if the record has changed. Ignore a failed read: the store has logged it, and the known keys still hold.
-      this.#group.storage?.readRoster(this.#shard)?.then(
+      this.#group.storage?.readDesiredWorkers(this.#shard)?.then(
         (record) => (record?.state ?? null) !== this.#state && this.load(),
         () => {},
       );

@@ -70,8 +70,8 @@ export class Supervisor implements Supervision, WorkerCensus {
   /** Must be called when a shard may have opened or closed, or the plan has changed. */
   settled(number: number): void {
     const mayHaveWorkers = this.count === undefined || this.#plan.has(number);
-    const begins = mayHaveWorkers && this.group.slots[number]?.isOpen === true;
-    const shard = (begins ? this.group.shardAt(number) : this.group.slots[number]) as Shard;
+    const begins = mayHaveWorkers && this.group.shards[number]?.isOpen === true;
+    const shard = (begins ? this.group.shardAt(number) : this.group.shards[number]) as Shard;
     const owned = begins ? this.#own(shard) : this.#shards.get(number);
     if (owned !== undefined && !shard.runs) {
       this.#shards.delete(number);
@@ -148,13 +148,13 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   explain(): WorkersExplanation {
-    const { services, troubles, type } = this.group;
+    const { services, actorFailures, type } = this.group;
     const now = services.node.clock.now();
     const shards = [...this.#shards.values()];
     const stopped = shards.flatMap(({ workers }) => [...workers.values()].filter(({ state }) => state !== "running"));
     stopped.sort((one, other) => other.failures - one.failures || one.since - other.since);
     const missing = stopped.slice(0, NAMED).map(({ failures, name, since, state }) => {
-      const error = failures > 0 ? troubles.lastErrorOf(name)?.message : undefined;
+      const error = failures > 0 ? actorFailures.lastErrorOf(name)?.message : undefined;
       const waitsFor = state as MissingWorker["waitsFor"];
       return {
         key: keyOf(type.name, name),
@@ -177,7 +177,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   #workerOf(name: string): SupervisedWorker | undefined {
-    return this.#shards.get(this.group.type.slotOf(name))?.workers.get(name);
+    return this.#shards.get(this.group.type.shardOf(name))?.workers.get(name);
   }
 
   #own(shard: Shard): OwnedShard {
@@ -224,7 +224,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   #recount(number: number): void {
     const owned = this.#shards.get(number);
     const isKnown = owned !== undefined && (owned.desiredSet === undefined || owned.desiredSet.names !== undefined);
-    const isComing = this.group.slots[number]?.move.owner === this.group.services.node.self.id;
+    const isComing = this.group.shards[number]?.move.owner === this.group.services.node.self.id;
     const due = isKnown ? owned.workers.size : isComing ? this.#plan.weightOf(number) : 0;
     this.#wanted += due - (this.#due[number] as number);
     this.#due[number] = due;

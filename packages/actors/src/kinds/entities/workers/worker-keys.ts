@@ -35,7 +35,7 @@ export class WorkerKeys extends DistributedActor.with("has", "page", "add", "rem
   /** @param isOwnRun whether the run of this worker asks, which would otherwise wait for its own end */
   async remove(name: string, isOwnRun?: boolean): Promise<boolean> {
     const wasWanted = await this.#whileOwned(this.#desiredSet("remove").change(name, false));
-    const stopped = this.#context.shard.residents.get(name)?.task?.stop();
+    const stopped = this.#context.shard.activations.get(name)?.task?.stop();
     if (isOwnRun !== true) await stopped;
     return wasWanted;
   }

@@ -102,7 +102,6 @@ export class IdentifiedStore implements Store {
    */
   refusal: DiscoveryError | undefined;
   /**
-   * @internal
    * While this node refuses the store: the identity of the database that it finds there now, if that has one. The node
    * tells the other hosts of it.
    */
@@ -118,7 +117,6 @@ export class IdentifiedStore implements Store {
    */
   wentBackAt = -Infinity;
   /**
-   * @internal
    * The number of responses that have shown that the store takes writes. When it grows, a read-only phase is over.
    */
   changes = 0;
@@ -365,7 +363,6 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * @internal
    * Checks that the store is still the same database, with a request that loads no actor. Rejects if it is another one.
    */
   async verify(request: StoreRequest | undefined): Promise<void> {

@@ -143,9 +143,9 @@ export class ServiceAdmission {
   }
 
   /**
-   * Finds a listed service that uses the store, even if its nodes are of an older release that writes no service
-   * record. Each node writes its id into a copy of the store's identity record (it signs), so this looks for listed
-   * nodes among those ids. Prefers this node's own service. Undefined if there is none, or no other service is known.
+   * Finds a listed service that uses the store, even if the store has no service record. Each node writes its id into a
+   * copy of the store's identity record (it signs), so this looks for listed nodes among those ids. Prefers this node's
+   * own service. Undefined if there is none, or no other service is known.
    */
   async #signerIn({ nodes }: TimedListing): Promise<string | undefined> {
     const { node, shared } = this.#context;

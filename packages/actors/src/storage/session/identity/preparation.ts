@@ -13,13 +13,11 @@ const MAX_FAILURES = 3;
 
 export interface PreparationContext {
   /**
-   * @internal
    * Called when this node begins or ends its preparation: the first requests that it needs before it can load a record.
    * Meanwhile it leaves the keys to the hosts that already use the store.
    */
   readonly onPreparing: (isPreparing: boolean) => void;
   /**
-   * @internal
    * Writes this node's session lease and opens connections, so that the first calls need not wait for that.
    */
   readonly warmUp: () => Promise<unknown>;

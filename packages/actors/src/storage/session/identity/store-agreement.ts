@@ -44,9 +44,9 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly hasAccessRecord?: boolean;
   /**
    * Called when this node begins to leave its keys to other hosts because it has another database, and when that ends.
-   * See {@link StoreAgreement.isAside}.
+   * See {@link StoreAgreement.isCordoned}.
    */
-  readonly onAside: () => void;
+  readonly onCordoned: () => void;
   /**
    * Called when an actor is about to load. Has to call {@link StoreAgreement.want} for all types of the store, so that
    * the hosts settle on their database with one message.
@@ -82,7 +82,7 @@ export class StoreAgreement {
    * Whether this node leaves its keys to other hosts: it has the wrong database, and a host with the right one can take
    * them.
    */
-  isAside = false;
+  isCordoned = false;
   /** Whether the hosts have settled on this node's database, so that actors may load from it. */
   isAgreed = false;
   readonly #context: StoreAgreementContext;
@@ -157,7 +157,7 @@ export class StoreAgreement {
     this.#endWaiting("this node no longer hosts it");
   }
 
-  /** @internal Schedules a new comparison of this node's database with the databases that the other hosts gossip. */
+  /** Schedules a new comparison of this node's database with the databases that the other hosts gossip. */
   reviewSoon(): void {
     this.#timer.ringBy(this.#context.services.node.clock.now());
   }
@@ -206,7 +206,7 @@ export class StoreAgreement {
     this.#noteProblem(isSameId && !this.#isCopy ? undefined : this.#describe(tag, user));
     // Give this node's keys away only if another host can take them. Without another host, callers would wait in vain,
     // and not learn why.
-    this.#standAside(this.problem !== undefined && user !== undefined);
+    this.#setCordoned(this.problem !== undefined && user !== undefined);
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
@@ -242,7 +242,7 @@ export class StoreAgreement {
   #withdraw(tag: Tag, others: readonly Offer[], refusal: Error): void {
     const { replacedBy } = this.#context.requests.store;
     this.#advertise({ kind: "refused", tag, replacedBy });
-    this.#standAside(others.map(usableTagOf).some((other) => other !== undefined && storeIdOf(other) === replacedBy));
+    this.#setCordoned(others.map(usableTagOf).some((other) => other !== undefined && storeIdOf(other) === replacedBy));
     this.#endWaiting(refusal.message);
   }
 
@@ -302,10 +302,10 @@ export class StoreAgreement {
     this.problem = problem;
   }
 
-  #standAside(isAside: boolean): void {
-    if (isAside === this.isAside) return;
-    this.isAside = isAside;
-    this.#context.onAside();
+  #setCordoned(isCordoned: boolean): void {
+    if (isCordoned === this.isCordoned) return;
+    this.isCordoned = isCordoned;
+    this.#context.onCordoned();
   }
 
   #endWaiting(problem: string | undefined): void {

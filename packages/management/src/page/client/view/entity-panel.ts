@@ -122,7 +122,6 @@ function failure(error: unknown): HTMLElement {
   );
 }
 
-/** An owner of an older release reports no ids, and cannot repair sends. */
 function sendButtons({ id, isRejected }: PendingSends): Child {
   if (id === undefined) return undefined;
   const button = (path: string, text: string) =>

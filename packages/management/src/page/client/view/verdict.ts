@@ -1,5 +1,5 @@
 import { addressOf, count } from "@rollcall/core/internal";
-import type { ClusterReport, PublicFinding, Severity } from "../../../findings/cluster-report.js";
+import type { ClusterReport, Finding, Severity } from "../../../findings/cluster-report.js";
 import { codesOf } from "../../../findings/codes.js";
 import { clockTime } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
@@ -16,7 +16,7 @@ const SIGNS: Readonly<Record<Severity | "well", readonly [sign: string, meaning:
 /** Whether the cluster is well; if not, what is wrong and what to do. */
 export function verdictView(
   clusterReport: ClusterReport | undefined,
-  findings: readonly PublicFinding[],
+  findings: readonly Finding[],
   changedAt: number | undefined,
 ): Child[] {
   const serious = findings.filter(({ severity }) => severity !== "notice");
@@ -57,7 +57,7 @@ function well({ cluster }: ClusterReport, changedAt: number | undefined): HTMLEl
   );
 }
 
-function finding(found: PublicFinding, size: "headline" | "line"): HTMLElement {
+function finding(found: Finding, size: "headline" | "line"): HTMLElement {
   const { severity, what, todo, more, command, entity } = found;
   return element(
     "div",

@@ -5,14 +5,16 @@ import { addressKey } from "../members/node.js";
 export const READS_ACCESS = Object.freeze({ access: "1" });
 
 /**
- * Which nodes cannot prove a generated secret, according to the backend: those that use its discovery without it, as in
- * the roll that adds a backend. Only a process with the credentials of the
- * database can be listed there, so the word of a peer counts for nothing.
+ * Knows which nodes use the discovery of the backend without the backend itself, as in the deploy that adds a backend.
+ * Such a node cannot prove the generated secret.
+ *
+ * The listing is the evidence, because only a process with the credentials of the database can be listed there. What a
+ * peer says of itself does not count.
  */
-export class OlderNodes {
+export class NodesWithoutBackend {
   readonly #isMember: (nodeId: string) => boolean;
   #listing: Listing = [];
-  /** Whether each member that has left the listing was listed as older, by node id. */
+  /** Whether each member that has left the listing was listed without the backend, by node id. */
   readonly #unlisted = new Map<string, boolean>();
 
   constructor(isMember: (nodeId: string) => boolean) {
@@ -26,16 +28,16 @@ export class OlderNodes {
   listed(listing: Listing): void {
     const ids = new Set(listing.map(({ id }) => id));
     for (const instance of this.#listing) {
-      if (instance.id !== undefined && !ids.has(instance.id)) this.#unlisted.set(instance.id, isOlder(instance));
+      if (instance.id !== undefined && !ids.has(instance.id)) this.#unlisted.set(instance.id, lacksBackend(instance));
     }
     for (const id of this.#unlisted.keys()) if (ids.has(id) || !this.#isMember(id)) this.#unlisted.delete(id);
     this.#listing = listing;
   }
 
-  /** Whether a member is older, or was while it was listed. */
+  /** Whether a member lacks the backend, or did while it was listed. */
   get includeMember(): boolean {
-    const isListed = this.#listing.some((instance) => isOlder(instance) && this.#isMember(instance.id ?? ""));
-    return isListed || [...this.#unlisted].some(([id, wasOlder]) => wasOlder && this.#isMember(id));
+    const isListed = this.#listing.some((instance) => lacksBackend(instance) && this.#isMember(instance.id ?? ""));
+    return isListed || [...this.#unlisted].some(([id, lacked]) => lacked && this.#isMember(id));
   }
 
   /** Undefined if this node has not seen the member leave the listing. */
@@ -46,17 +48,17 @@ export class OlderNodes {
   /** Undefined if the node is not listed. */
   has(nodeId: string): boolean | undefined {
     const instance = this.#listing.find(({ id }) => id === nodeId);
-    return instance && isOlder(instance);
+    return instance && lacksBackend(instance);
   }
 
   /** Undefined if the address is not listed. */
   hasAt(endpoint: Endpoint): boolean | undefined {
     const key = addressKey(endpoint);
     const instance = this.#listing.find((each) => addressKey(each) === key);
-    return instance && isOlder(instance);
+    return instance && lacksBackend(instance);
   }
 }
 
-function isOlder(instance: ServiceInstance): boolean {
+function lacksBackend(instance: ServiceInstance): boolean {
   return instance.metadata?.access === undefined;
 }
