@@ -12,7 +12,7 @@ async function startFixture() {
     association.maxFrameBytes = MAX_FRAME_BYTES;
     association.maxUnsentBytes = 4_096;
     // A peer that does not become a member is disconnected after this time, and filling the buffers can take longer.
-    association.handshakeTimeoutMs = IN_TIME.withinMs;
+    association.handshakeTimeoutMs = IN_TIME.timeoutMs;
   });
   const second = await startNodeThatKnows([first.cluster.self.address]);
   const systems: Pair = [first, second];

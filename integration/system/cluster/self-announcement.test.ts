@@ -154,6 +154,6 @@ describe("a node whose discovery can announce", () => {
 
     await node.shutdown();
 
-    expect(performance.now() - begun).toBeLessThan(IN_TIME.withinMs);
+    expect(performance.now() - begun).toBeLessThan(IN_TIME.timeoutMs);
   });
 });

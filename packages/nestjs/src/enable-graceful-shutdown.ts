@@ -1,5 +1,5 @@
 import type { INestApplicationContext } from "@nestjs/common";
-import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/shutdown";
+import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/internal";
 import { closeFailedStart, Lifecycle, type NestShutdownOptions } from "./lifecycle.js";
 import { nestLogger } from "./nest-logger.js";
 import { onFirstSignal } from "./shutdown/signals.js";

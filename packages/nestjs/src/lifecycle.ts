@@ -4,11 +4,10 @@ import type { INestApplicationContext } from "@nestjs/common";
 import type { HttpAdapterHost } from "@nestjs/core";
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
 import { ActorError } from "@rollcall/cluster/actors";
-import { endOf } from "@rollcall/cluster/internal";
+import { endOf, SHUTDOWN_DEFAULTS } from "@rollcall/cluster/internal";
 import {
   type GracefulShutdown,
   gracefulShutdown,
-  SHUTDOWN_DEFAULTS,
   type ShutdownOptions,
   type ShutdownServer,
 } from "@rollcall/cluster/shutdown";

@@ -48,7 +48,7 @@ const start = () =>
     settings.logger = { debug() {}, info() {}, warn: note, error: note };
   });
 const [a, b, c] = await Promise.all([start(), start(), start()]);
-const inTime = { withinMs: 60_000 };
+const inTime = { timeoutMs: 60_000 };
 await a.cluster.waitFor({ atLeast: 3, ...inTime });
 await b.cluster.joined(inTime);
 

@@ -4,7 +4,7 @@ import { onTestFinished } from "vitest";
 import { IN_TIME_MS } from "../../../harness/timeouts.ts";
 
 /** How long to wait for an expected event on a busy machine. */
-export const IN_TIME = { withinMs: IN_TIME_MS } as const;
+export const IN_TIME = { timeoutMs: IN_TIME_MS } as const;
 
 /** Starts a node of the system `orders` on a free port, and shuts it down after the test. */
 export async function startNode(configure: (settings: ClusterSettings) => void = () => {}): Promise<ClusterSystem> {

@@ -5,4 +5,4 @@
  */
 export { type GracefulShutdown, gracefulShutdown, type ShutdownReport } from "./graceful-shutdown.js";
 export type { ShutdownServer } from "./servers.js";
-export { SHUTDOWN_DEFAULTS, type ShutdownOptions } from "./shutdown-options.js";
+export type { ShutdownOptions } from "./shutdown-options.js";

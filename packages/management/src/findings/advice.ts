@@ -18,7 +18,7 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
   ],
   INCOMPATIBLE_PROTOCOL: [
     "its version of Rollcall is too old or too new",
-    "Install a version that can talk to that of the members.",
+    "Install the release of the members or the next one, or stop all nodes for the upgrade.",
   ],
   NOT_UNDERSTOOD: [
     "another program connects to this port",

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { DOWNING_DEFAULTS } from "../../src/downing/downing-options.js";
 import {
-  DOWNING_DEFAULTS,
   downAll,
   keepMajority,
   keepOldest,

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { DOWNING_DEFAULTS } from "../../src/downing/downing-options.js";
 import {
-  DOWNING_DEFAULTS,
   downAll,
   keepMajority,
   keepOldest,

@@ -1,6 +1,6 @@
 import type { INestApplicationContext } from "@nestjs/common";
 import type { Logger } from "@rollcall/cluster";
-import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/shutdown";
+import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/internal";
 import { sleep, systemClock } from "@rollcall/core";
 import { skipCurrentRequest } from "./handlers.js";
 import { canDrain, stopReceiving, type Transport } from "./transports.js";

@@ -1,4 +1,4 @@
-import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/shutdown";
+import { SHUTDOWN_DEFAULTS } from "@rollcall/cluster/internal";
 
 /**
  * Keeps signals from ending a process that has no shutdown yet, and calls `listener` for the first one.

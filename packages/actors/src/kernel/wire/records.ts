@@ -41,7 +41,7 @@ export const RECORD = Object.freeze({
   exactContext: 41,
 });
 
-/** Maximum number of names that a receiver keeps. Before a sender exceeds it, the sender begins a new epoch. */
+/** Maximum number of names that a receiver keeps. Before a sender exceeds it, the sender ends its frame. */
 export const MAX_NAMES = 50_000;
 
 /** Position of a frame: epochs are numbered, and so are the frames of each epoch. Both numbers wrap around. */
