@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { LAST_RELEASE } from "../released/releases.ts";
 import { findRelease, type Packages, TODAY } from "../released/support/released-packages.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { number } from "./lib/options.ts";
@@ -30,14 +31,14 @@ async function instructionsPerCall({ folder }: Packages, kind: "plain" | "key", 
   const totals = [...readFileSync(counts, "utf8").matchAll(/^totals: (\d+)/gm)].slice(WARM_UP, WARM_UP + rounds);
   rmSync(counts);
   const each = totals.map(([, total]) => Number(total) / CALLS_OF_ROUND);
-  const what = `${kind} call, ${folder === TODAY.folder ? "today" : "22bdf717"} (median round: ${Math.round(median(each))})`;
+  const what = `${kind} call, ${folder === TODAY.folder ? "today" : LAST_RELEASE} (median round: ${Math.round(median(each))})`;
   verdicts.report(what, Math.min(...each), " instructions");
   return Math.min(...each);
 }
 
 await benchmark(OPTIONS, async ({ rounds }) => {
-  const released = await instructionsPerCall(await findRelease("22bdf717"), "plain", rounds);
+  const released = await instructionsPerCall(await findRelease(LAST_RELEASE), "plain", rounds);
   const plain = await instructionsPerCall(TODAY, "plain", rounds);
-  verdicts.aim("a plain call", plain / released, 1, " × 22bdf717");
+  verdicts.aim("a plain call", plain / released, 1, ` × ${LAST_RELEASE}`);
   verdicts.aim("a call by key", (await instructionsPerCall(TODAY, "key", rounds)) / plain, 1.4, " × a plain call");
 });

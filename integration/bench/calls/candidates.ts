@@ -4,7 +4,7 @@ export const FLOOR = "floor";
 export const OURS = "rollcall";
 export const ENTITIES = "rollcall entities";
 export const MANY_ACTORS = "rollcall with many actors";
-export const FIRST_RELEASE = "release 98cbdf9";
+export const RELEASE = "last release";
 export const OURS_WITH_TLS = "rollcall with mTLS";
 
 /** Each process imports only the libraries of its own candidate. */
@@ -13,7 +13,7 @@ export const CANDIDATES = {
   [OURS]: async () => (await import("./candidates/rollcall.ts")).rollcall(),
   [ENTITIES]: async () => (await import("./candidates/keys.ts")).byKey,
   [MANY_ACTORS]: async () => (await import("./candidates/keys.ts")).manyActors,
-  [FIRST_RELEASE]: async () => (await import("./candidates/first-release.ts")).candidate,
+  [RELEASE]: async () => (await import("./candidates/last-release.ts")).candidate,
   [OURS_WITH_TLS]: async () => (await import("./candidates/tls.ts")).candidate,
   moleculer: async () => (await import("./candidates/moleculer.ts")).candidate,
   nats: async () => (await import("./candidates/nats.ts")).candidate,

@@ -2,7 +2,7 @@ import { which } from "../../harness/servers/run.ts";
 import { pin } from "../lib/pin.ts";
 import { inTurns } from "../lib/rounds.ts";
 import { verdicts } from "../lib/verdicts.ts";
-import { ENTITIES, FIRST_RELEASE, FLOOR, OURS } from "./candidates.ts";
+import { ENTITIES, FLOOR, OURS, RELEASE } from "./candidates.ts";
 import type { Pairs } from "./pair.ts";
 
 /**
@@ -27,8 +27,9 @@ export async function measureOnOneCore(pairs: Pairs, rounds: number, ms: number,
     "× floor's cost": cost,
   });
   verdicts.atMost(`${OURS}, one at a time`, latency(OURS), 1.15 / slack, " × the floor");
-  if (FIRST_RELEASE in pairs) {
-    verdicts.atMost(`${OURS}, processor time`, cost(OURS, FIRST_RELEASE), 1 / slack, ` × ${FIRST_RELEASE}`);
+  if (RELEASE in pairs) {
+    // Two processes of the same code differ by up to a tenth.
+    verdicts.atMost(`${OURS}, processor time`, cost(OURS, RELEASE), 1.1 / slack, ` × the ${RELEASE}`);
   }
   if (ENTITIES in pairs) verdicts.report(`${ENTITIES}, processor time`, cost(ENTITIES, OURS), ` × ${OURS}`);
 }

@@ -1,4 +1,4 @@
-import { THIRD_RELEASE } from "../../released/releases.ts";
+import { LAST_RELEASE } from "../../released/releases.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
 import { type Child, Processes } from "../lib/processes.ts";
 import { inTurns, type Rounds } from "../lib/rounds.ts";
@@ -38,21 +38,21 @@ export async function measureReads(url: string, rounds: number): Promise<void> {
 
 /** Two processes of the same code differ by up to a tenth, so each release has several. */
 export async function measureReadsAgainstRelease(url: string, rounds: number): Promise<void> {
-  const release = await findRelease(THIRD_RELEASE);
+  const release = await findRelease(LAST_RELEASE);
   await using processes = new Processes();
   const copies = [1, 2, 3, 4, 5, 6];
   const nodes: Nodes = {};
   for (const copy of copies) {
     nodes[`today ${copy}`] = await start(processes, url, "storage.get");
-    nodes[`without tenure ${copy}`] = await start(processes, url, "storage.get", release.folder);
+    nodes[`last release ${copy}`] = await start(processes, url, "storage.get", release.folder);
   }
   // The speed of the machine changes within seconds, so the rounds are short.
   const measured = await compare(nodes, 64, 5 * rounds, ROUND_MS / 5);
   const together = (name: string, round: number) =>
     mean(copies.map((copy) => measured.values(`${name} ${copy}`, "rate")[round] as number));
-  const ratios = Array.from({ length: 5 * rounds }, (_, at) => together("without tenure", at) / together("today", at));
+  const ratios = Array.from({ length: 5 * rounds }, (_, at) => together("last release", at) / together("today", at));
   const what = `a call that reads with storage.get (rounds: ${spread(ratios)})`;
-  verdicts.atMost(what, median(ratios), 1.05, ` × the time with ${THIRD_RELEASE}`);
+  verdicts.atMost(what, median(ratios), 1.05, ` × the time with ${LAST_RELEASE}`);
 }
 
 /** Each candidate has a process and a table of its own. @param packages the folder of a release, instead of today's */

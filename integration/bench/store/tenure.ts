@@ -1,5 +1,5 @@
-/** What tenure costs, in virtual time: nodes of today beside those of the last release without it. */
-import { THIRD_RELEASE } from "../../released/releases.ts";
+/** What tenure costs, in virtual time: nodes of today beside those of the last release. */
+import { LAST_RELEASE } from "../../released/releases.ts";
 import { type CounterNode, CounterWorld } from "../../released/support/counter-world.ts";
 import { findRelease, type Packages, TODAY } from "../../released/support/released-packages.ts";
 import { Table } from "../lib/table.ts";
@@ -96,7 +96,7 @@ const loseStore: Scenario = (world, nodes) => {
 };
 
 export async function measureTenure(sizes: readonly number[], seeds: number): Promise<void> {
-  const release = await findRelease(THIRD_RELEASE);
+  const release = await findRelease(LAST_RELEASE);
   const worst = async (scenario: Scenario, packages: Packages, size: number, strategy: Strategy) => {
     const results: number[] = [];
     const isAtRest = scenario === atRest || scenario === withoutActors;
@@ -115,7 +115,7 @@ export async function measureTenure(sizes: readonly number[], seeds: number): Pr
   const rows: [string, Scenario, (earlier: number) => number, Strategy?][] = [
     [`requests a second of a node at rest, ${TYPES} types`, atRest, () => 2],
     ["the same, when all entities have stopped", withoutActors, () => 0],
-    // Taking a slot is three more round trips.
+    // The callers repeat their writes every 100 ms.
     ["slowest write during a join, ms", join, (earlier) => earlier + 100],
     ["slowest write during a leave, ms", leave, (earlier) => earlier + 100],
     ["all keys written after a kill, ms", kill, (earlier) => earlier + 1_000],
@@ -125,7 +125,7 @@ export async function measureTenure(sizes: readonly number[], seeds: number): Pr
     ["the same, after one node has lost the store, ms", loseStore, () => 30_000],
   ];
   for (const size of sizes) {
-    const table = new Table(`${size} nodes, the worst of ${seeds} seeds`, [THIRD_RELEASE, "today", "limit"]);
+    const table = new Table(`${size} nodes, the worst of ${seeds} seeds`, [LAST_RELEASE, "today", "limit"]);
     const measured: [string, number, number][] = [];
     for (const [what, scenario, limitOf, strategy = "timeoutDowning"] of rows) {
       const [earlier, today] = [

@@ -2,11 +2,11 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
-import { FIRST_RELEASE } from "../../../released/releases.ts";
+import { LAST_RELEASE } from "../../../released/releases.ts";
 import { findRelease } from "../../../released/support/released-packages.ts";
 import type { Candidate, Order } from "../candidate.ts";
 
-const release = await findRelease(FIRST_RELEASE);
+const release = await findRelease(LAST_RELEASE);
 const require = createRequire(join(release.folder, "package.json"));
 const { ClusterSystem } = require("@rollcall/cluster") as typeof Cluster;
 const { DistributedActor } = require("@rollcall/cluster/actors") as typeof Actors;
@@ -22,7 +22,7 @@ const start = () =>
     settings.node.port = 0;
   });
 
-/** The same calls as Rollcall's, with the packages of the first release. */
+/** The same calls as Rollcall's, with the packages of the last release. */
 export const candidate: Candidate = {
   async serve() {
     const system = await start();
