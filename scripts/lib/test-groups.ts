@@ -66,7 +66,7 @@ export const GROUPS = {
     workers: CORES,
   },
   servers: {
-    about: "real servers, network namespaces and earlier releases",
+    about: "real servers, network namespaces and the last release",
     files: [
       `integration/adapters/{${Object.keys(SUITES).join(",")}}/**`,
       "integration/released/**",

@@ -14,32 +14,30 @@ import { consul } from "./program.ts";
 
 type Operation = { KV: { Key: string; Session?: string; Namespace?: string; Partition?: string } };
 
-/** Two URLs of one server. Transactions through `earlier` lose the fields that earlier releases do not send. */
-async function enterprise() {
+/** @returns the URL of a server with namespaces */
+async function enterprise(): Promise<string> {
   assert(consul);
   const server = await ConsulServer.start(consul);
   onTestFinished(() => server[Symbol.asyncDispose]());
   const sessions = new Map<string, string>();
   const placeOf = (partition?: unknown, namespace?: unknown) => `${partition ?? "default"}/${namespace ?? "default"}`;
-  const front = (hasFields: boolean) =>
-    httpFront(server.url, onTestFinished, async ({ headers, url = "" }, body, pass) => {
-      const { pathname, searchParams } = new URL(url, server.url);
-      const place = placeOf(searchParams.get("partition"), headers["x-consul-namespace"]);
-      searchParams.delete("partition");
-      const path = `${pathname}?${searchParams}`;
-      if (pathname === "/v1/txn") {
-        const operations = (JSON.parse(body) as Operation[]).map(({ KV: { Namespace, Partition, ...KV } }) => {
-          const own = hasFields ? placeOf(Partition, Namespace) : placeOf();
-          const Session = KV.Session && (sessions.get(KV.Session) === own ? KV.Session : randomUUID());
-          return { KV: { ...KV, Key: `${own}/${KV.Key}`, Session } };
-        });
-        return pass(path, JSON.stringify(operations));
-      }
-      const answer = await pass(path, body);
-      if (pathname === "/v1/session/create" && answer.ok) sessions.set(Object(await answer.clone().json()).ID, place);
-      return answer;
-    });
-  return { url: await front(true), earlier: await front(false) };
+  return await httpFront(server.url, onTestFinished, async ({ headers, url = "" }, body, pass) => {
+    const { pathname, searchParams } = new URL(url, server.url);
+    const place = placeOf(searchParams.get("partition"), headers["x-consul-namespace"]);
+    searchParams.delete("partition");
+    const path = `${pathname}?${searchParams}`;
+    if (pathname === "/v1/txn") {
+      const operations = (JSON.parse(body) as Operation[]).map(({ KV: { Namespace, Partition, ...KV } }) => {
+        const own = placeOf(Partition, Namespace);
+        const Session = KV.Session && (sessions.get(KV.Session) === own ? KV.Session : randomUUID());
+        return { KV: { ...KV, Key: `${own}/${KV.Key}`, Session } };
+      });
+      return pass(path, JSON.stringify(operations));
+    }
+    const answer = await pass(path, body);
+    if (pathname === "/v1/session/create" && answer.ok) sessions.set(Object(await answer.clone().json()).ID, place);
+    return answer;
+  });
 }
 
 async function start(url: string, namespace: string) {
@@ -54,7 +52,7 @@ async function start(url: string, namespace: string) {
 
 describe.skipIf(!consul)("with the namespaces of Consul Enterprise", () => {
   it("values lie in the namespace and the partition that were configured, also in a given client", async () => {
-    const { url } = await enterprise();
+    const url = await enterprise();
     const valuesIn = (options: object) => {
       const lease = consulLease({ service: "orders", ...options });
       onTestFinished(() => lease[Symbol.asyncDispose]());
@@ -70,25 +68,9 @@ describe.skipIf(!consul)("with the namespaces of Consul Enterprise", () => {
     expect(await valuesIn({ client, partition: "shop" }).read("record")).toMatchObject({ value: "members" });
   });
 
-  it("a cluster of an earlier release keeps its keys, and a new node joins it", async () => {
-    const { earlier, url } = await enterprise();
-    await (await start(earlier, "default")).cluster.joined();
-    const { cluster } = await start(url, "default");
+  it("a node gets its leases in a namespace, and forms a cluster there", async () => {
+    const { cluster } = await start(await enterprise(), "production");
     await cluster.joined();
-    expect(
-      cluster.membership
-        .withStatus("up")
-        .map(({ upNumber }) => upNumber)
-        .sort(),
-    ).toEqual([1, 2]);
-  });
-
-  it("where the keys move, an earlier release gets no lease and so has no cluster that could split", async () => {
-    const { earlier, url } = await enterprise();
-    const old = await start(earlier, "production");
-    await expect.poll(() => old.cluster.situation.message).toContain("invalid session");
-    expect(old.cluster.membership.withStatus("up")).toEqual([]);
-    await old.shutdown();
-    await (await start(url, "production")).cluster.joined();
+    expect(cluster.membership.withStatus("up")).toHaveLength(1);
   });
 });

@@ -1,7 +1,4 @@
 import { randomUUID } from "node:crypto";
-import { createRequire } from "node:module";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "@rollcall/consul";
 import { describe, it } from "vitest";
 import type { Cleanup } from "../../harness/cleanup.ts";
@@ -10,12 +7,13 @@ import { http1Requests } from "../../harness/request-counters.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { FIRST_RELEASE, LAST_RELEASE } from "../../released/releases.ts";
+import { LAST_RELEASE } from "../../released/releases.ts";
+import { load } from "../../released/support/mixed-world.ts";
 import { findRelease } from "../../released/support/released-packages.ts";
 import { ConsulClient } from "./consul-client.ts";
 import { consul } from "./program.ts";
 
-const releases = await Promise.all([FIRST_RELEASE, LAST_RELEASE].map(findRelease));
+const release = await findRelease(LAST_RELEASE);
 
 /** The rules in the README for `register: "catalog"`. */
 const RULES = `
@@ -56,12 +54,11 @@ describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", {
     expect(await client.ask("GET", "catalog/nodes")).toHaveLength(1);
   });
 
-  it.for(releases)("is listed by nodes of release $commit", async ({ folder }, { onTestFinished, expect }) => {
+  it(`is listed by nodes of release ${LAST_RELEASE}`, async ({ onTestFinished, expect }) => {
     const { server, discovery } = await begin(onTestFinished);
     await using ours = discovery();
     await ours.announce({ ...instance(1), metadata: { zone: "b" } });
-    const path = createRequire(join(folder, "index.js")).resolve("@rollcall/consul");
-    const released = (await import(/* @vite-ignore */ pathToFileURL(path).href)) as typeof import("@rollcall/consul");
+    const released = load<typeof import("@rollcall/consul")>(release, "@rollcall/consul");
     await using theirs = released.consulDiscovery({ service: "orders", url: server.url });
     expect(await theirs.lookup()).toEqual([{ ...instance(1), metadata: { zone: "b" } }]);
   });

@@ -51,17 +51,17 @@ for (const { name, program } of await etcdVersions()) {
       const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
       await using staging = open("staging/", { useNamespace: true });
       await using production = open("production/", { useNamespace: true });
-      await using released = open("released/");
+      await using unused = open("unused/");
       const warnings = warn.mock.calls.map(([text]) => text);
       warn.mockRestore();
       await (staging.discovery as ReturnType<typeof etcdDiscovery>).announce(SELF);
       await staging.lease?.acquire("billing", { owner: "a" });
       await staging.lease?.values?.replace("record", "{}", { version: undefined });
-      expect(
-        await Promise.all([staging, production, released].map(({ discovery }) => discovery.lookup())),
-      ).toMatchObject([[SELF], [], []]);
+      expect(await Promise.all([staging, production, unused].map(({ discovery }) => discovery.lookup()))).toMatchObject(
+        [[SELF], [], []],
+      );
       expect((await client.getAll().keys()).filter((key) => !key.startsWith("東京/staging/rollcall/"))).toEqual([]);
-      expect(warnings).toEqual([expect.stringContaining("東京/released/")]);
+      expect(warnings).toEqual([expect.stringContaining("東京/unused/")]);
     });
 
     it("confirms a value whose write the client has sent twice", async ({ onTestFinished }) => {

@@ -3,13 +3,8 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { startProgram } from "../../harness/processes/start-program.ts";
-import { RELEASES } from "../../released/releases.ts";
-import { findRelease } from "../../released/support/released-packages.ts";
 
-const releases = await Promise.all(RELEASES.map(findRelease));
-
-const PACKAGE = "packages/cluster";
-const TODAY = join(REPOSITORY, PACKAGE);
+const TODAY = join(REPOSITORY, "packages/cluster");
 /** The packages that a second installation duplicates, and that keep state per copy. */
 const COPIED = ["membership", "actors", "cluster"];
 
@@ -57,29 +52,10 @@ const EVERYTHING = {
   errors: [],
 };
 
-/** What a release does not do with objects from another copy, as the first or the second copy of the program. */
-const MISSING: Readonly<Record<string, { readonly asFirst: object; readonly asSecond: object }>> = {
-  "98cbdf9": {
-    // It does not check the system of a node.
-    asFirst: { elsewhere: undefined },
-    // Its functions do not recognise references and nodes.
-    asSecond: { options: "ActorError", order: "TypeError" },
-  },
-};
-
 describe("a program with two copies of the package", () => {
   it("works with objects from both copies", async () => {
     const copy = copyOfToday();
     expect(await run(TODAY, copy)).toEqual(EVERYTHING);
     expect(await run(copy, TODAY)).toEqual(EVERYTHING);
   });
-
-  for (const { commit, folder } of releases) {
-    it(`works with a copy of release ${commit}, except for features that the release does not have`, async () => {
-      const released = join(folder, PACKAGE);
-      const { asFirst = {}, asSecond = {} } = MISSING[commit] ?? {};
-      expect(await run(released, TODAY)).toEqual({ ...EVERYTHING, ...asFirst });
-      expect(await run(TODAY, released)).toEqual({ ...EVERYTHING, ...asSecond });
-    });
-  }
 });

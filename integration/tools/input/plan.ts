@@ -4,7 +4,6 @@ import { generateCostlyValues, generateNames, generateValues } from "./generate.
 import { NAME_PATHS } from "./paths/names.ts";
 import { VALUE_PATHS } from "./paths/values.ts";
 import type { Path } from "./probe.ts";
-import { isTooSparse } from "./sparse-arrays.ts";
 import type { Setup } from "./world.ts";
 
 export type PathName = keyof typeof VALUE_PATHS | keyof typeof NAME_PATHS;
@@ -26,12 +25,6 @@ export const gateSeeds = (name: PathName) => (name in VALUE_PATHS ? [1, 2, 3] : 
 /** The seeds that follow those of the gate: `count` of them, unless `ROLLCALL_SEEDS` is a number. */
 export const nightlySeeds = (count: number) =>
   Array.from({ length: Number(process.env.ROLLCALL_SEEDS) || count }, (_, at) => 4 + at);
-
-/** Leaves out the inputs that block a node of a release up to 0b7387bf for minutes. No node lets them arrive elsewhere. */
-export const withoutHugeArrays = (run: Run): Run => ({
-  ...run,
-  inputs: run.inputs.filter((json) => !isTooSparse(json)),
-});
 
 const SHAPES = ["full by bytes", "empty", "full by number"] as const;
 
