@@ -1,11 +1,11 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { numbersTo } from "../harness/registries/numbers.ts";
-import { THIRD_RELEASE } from "./releases.ts";
+import { LAST_RELEASE } from "./releases.ts";
 import { MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
-const release = await findRelease(THIRD_RELEASE);
+const release = await findRelease(LAST_RELEASE);
 
 const SEEDS = numbersTo(3);
 /** Longer than a side keeps the lease or waits for it, in virtual milliseconds. */
@@ -46,22 +46,14 @@ async function cutOffFirst(world: MixedWorld, packages: readonly [Packages, ...P
   expect([...world.logged].filter((message) => /invalid|differ/.test(message))).toEqual([]);
 }
 
-describe(`a partition of nodes of release ${THIRD_RELEASE} and of today`, () => {
-  describe.for(SEEDS)("with seed %i", (seed) => {
-    // The current node among the winners delays the start. Released nodes alone do not wait long enough.
-    it.for([
-      ["a released node", [TODAY, release, release, release, TODAY]],
-      ["a current node", [TODAY, TODAY, release, release, release]],
-    ] as const)("a current node that is cut off stops its singleton before %s starts it", async ([, packages]) => {
-      await using world = new MixedWorld(seed);
-      await cutOffFirst(world, packages);
-      expect(world.instances.overlaps()).toEqual([]);
-    });
-
-    it("a released node that is cut off from current ones goes down, and one cluster remains", async () => {
-      await using world = new MixedWorld(seed);
-      await cutOffFirst(world, [release, TODAY, TODAY, TODAY, TODAY]);
-      expect(world.instances.overlaps()).toEqual([]);
-    });
+describe.for(SEEDS)(`with leaseMajority, among nodes of release ${LAST_RELEASE} and of today, seed %i`, (seed) => {
+  it.for([
+    ["current", "released", [TODAY, release, release, release, TODAY]],
+    ["current", "current", [TODAY, TODAY, release, release, release]],
+    ["released", "current", [release, TODAY, TODAY, TODAY, TODAY]],
+  ] as const)("a %s node that is cut off stops its singleton before a %s node starts it", async ([, , packages]) => {
+    await using world = new MixedWorld(seed);
+    await cutOffFirst(world, packages);
+    expect(world.instances.overlaps()).toEqual([]);
   });
 });

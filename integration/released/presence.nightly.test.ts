@@ -1,28 +1,26 @@
 import type * as Topics from "@rollcall/topics";
 import { expect, it } from "vitest";
-import { releasesSince, SECOND_RELEASE } from "./releases.ts";
+import { LAST_RELEASE } from "./releases.ts";
 import { load, MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 /** More than one message holds. */
 const USERS = 450;
 
-for (const commit of releasesSince(SECOND_RELEASE)) {
-  const release = await findRelease(commit);
+const release = await findRelease(LAST_RELEASE);
 
-  it(`a node of release ${commit} and one of today read each other's presence`, async () => {
-    await using world = new MixedWorld(1, "timeoutDowning");
-    const { clock } = world.simulated;
-    const start = async (packages: Packages, host: string) => {
-      const system = await world.start(packages, host);
-      const room = load<typeof Topics>(packages, "@rollcall/topics").presence<{ host: string }>(system, "room");
-      for (let user = 0; user < USERS; user++) room.track(`${host} ${user}`, { host });
-      return room;
-    };
-    const rooms = [await start(TODAY, "10.0.0.1"), await start(release, "10.0.0.2")];
-    for (const room of rooms) {
-      const hosts = (await clock.settle(room.list())).map(({ meta }) => meta?.host).sort();
-      expect(hosts).toEqual([...Array(USERS).fill("10.0.0.1"), ...Array(USERS).fill("10.0.0.2")]);
-    }
-  });
-}
+it(`a node of release ${LAST_RELEASE} and one of today read each other's presence`, async () => {
+  await using world = new MixedWorld(1, "timeoutDowning");
+  const { clock } = world.simulated;
+  const start = async (packages: Packages, host: string) => {
+    const system = await world.start(packages, host);
+    const room = load<typeof Topics>(packages, "@rollcall/topics").presence<{ host: string }>(system, "room");
+    for (let user = 0; user < USERS; user++) room.track(`${host} ${user}`, { host });
+    return room;
+  };
+  const rooms = [await start(TODAY, "10.0.0.1"), await start(release, "10.0.0.2")];
+  for (const room of rooms) {
+    const hosts = (await clock.settle(room.list())).map(({ meta }) => meta?.host).sort();
+    expect(hosts).toEqual([...Array(USERS).fill("10.0.0.1"), ...Array(USERS).fill("10.0.0.2")]);
+  }
+});

@@ -1,14 +1,14 @@
 import type * as Actors from "@rollcall/cluster/actors";
 import type * as Entities from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
-import { THIRD_RELEASE } from "./releases.ts";
+import { LAST_RELEASE } from "./releases.ts";
 import { load, MixedWorld } from "./support/mixed-world.ts";
 import { findRelease, type Packages, TODAY } from "./support/released-packages.ts";
 
 const KEYS = Array.from({ length: 60 }, (_, index) => `key-${index}`);
-const release = await findRelease(THIRD_RELEASE);
+const release = await findRelease(LAST_RELEASE);
 
-describe(`a node of release ${THIRD_RELEASE} in a rolling update with versions`, () => {
+describe(`a node of release ${LAST_RELEASE} in a rolling update with versions`, () => {
   it.each(["host", "proxy"] as const)("agrees on all owners if it uses entities through %s", async (use) => {
     await using world = new MixedWorld(1);
     const { clock } = world.simulated;
@@ -35,8 +35,8 @@ describe(`a node of release ${THIRD_RELEASE} in a rolling update with versions`,
 
     const released = await start(release, "10.0.0.5", "1");
     expect(await released.owners()).toEqual(await heir.owners());
-    expect(await released.owners()).toContain("10.0.0.4");
+    expect(await released.owners()).not.toContain("10.0.0.4");
     const chosen = [heir, released].map(({ system }) => system.cluster.explain().actors?.singletons[0]?.host?.chosen);
-    expect(chosen).toEqual([expect.stringContaining("10.0.0.2"), expect.stringContaining("10.0.0.2")]);
+    expect(chosen).toEqual([expect.any(String), chosen[0]]);
   });
 });

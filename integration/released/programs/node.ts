@@ -1,25 +1,28 @@
 /**
  * One node with the packages of a folder: `node.ts SETUP`, with {@link NodeSetup} as JSON. Executes requests of its
- * parent process, and ends with it. Without `newPackages` and `lease`, the code only uses the API of the first release.
+ * parent process, and ends with it.
  */
 
 import { subscribe } from "node:diagnostics_channel";
 import { setTimeout as pause } from "node:timers/promises";
 import { inspect } from "node:util";
-import type * as Cluster from "@rollcall/cluster";
-import type * as Actors from "@rollcall/cluster/actors";
+import { ClusterSystem, leaseMajority, type UniqueNode } from "@rollcall/cluster";
+import {
+  type ActorRef,
+  DistributedActor,
+  errorType,
+  receptionKey,
+  type SingletonHooks,
+} from "@rollcall/cluster/actors";
 import type { ServiceDiscovery } from "@rollcall/core";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
 import { openAdapter, readSetup, serve } from "../../harness/processes/parent.ts";
 import type { NodeSetup, NumberGiven, View } from "../support/protocol.ts";
-import type { newPackages } from "./new-packages.ts";
+import { fileLease } from "./file-lease.ts";
 
 const setup = readSetup<NodeSetup>();
-// A static import fails if a release does not have one of the names.
-const { ClusterSystem, leaseMajority } = await import("@rollcall/cluster");
-const { DistributedActor, errorType, isActorError, receptionKey } = await import("@rollcall/cluster/actors");
 
-// Each call has a context, which nodes of the first release must ignore.
+// Each call has a context.
 const tenants = new Set<string>();
 const contextOf = (call: unknown) => (call as { readonly context: Record<string, string> }).context;
 subscribe("tracing:rollcall.call:start", (call) => void Object.assign(contextOf(call), { tenant: "acme" }));
@@ -34,7 +37,7 @@ class Clerk extends DistributedActor.with("echo", "tenants", "sell", "callBack")
     return value;
   }
 
-  /** The tenants of earlier calls, from their contexts. Nodes of the first release know none. */
+  /** The tenants of earlier calls, from their contexts. */
   tenants(): string[] {
     return [...tenants].sort();
   }
@@ -44,7 +47,7 @@ class Clerk extends DistributedActor.with("echo", "tenants", "sell", "callBack")
   }
 
   /** Calls the given actor. */
-  callBack(clerk: Actors.ActorRef<Clerk>, value: unknown): Promise<unknown> {
+  callBack(clerk: ActorRef<Clerk>, value: unknown): Promise<unknown> {
     return clerk.echo(value);
   }
 }
@@ -54,7 +57,7 @@ interface NumbersState {
   readonly ballast: Uint8Array;
 }
 
-class Numbers extends DistributedActor.with("next") implements Actors.SingletonHooks<NumbersState> {
+class Numbers extends DistributedActor.with("next") implements SingletonHooks<NumbersState> {
   #last = 0;
 
   next(): NumberGiven {
@@ -79,9 +82,7 @@ const error = (details: object, message: string) => void errors.push(`${message}
 const discovery = setup.discovery && (await openAdapter<ServiceDiscovery>(setup.discovery));
 const registryLease = setup.registryLease && (await openAdapter<Lease>(setup.registryLease));
 let held: HeldLease | undefined;
-const lease = setup.lease && (await import("./file-lease.ts")).fileLease(setup.lease);
-// Loading blocks the event loop. On a busy machine, the other nodes would down a running node for that.
-const additions = setup.newPackages ? await import("./new-packages.ts") : undefined;
+const lease = setup.lease && fileLease(setup.lease);
 const system = await ClusterSystem.start("orders", (settings) => {
   settings.node.port = setup.port;
   settings.logger = { debug: ignored, info: ignored, warn: ignored, error };
@@ -108,7 +109,6 @@ const CLERKS = receptionKey<Clerk>("clerks");
 const clerk = system.spawn({ actor: Clerk, name: "clerk", reentrant: true });
 system.receptionist.register(CLERKS, clerk);
 const numbers = setup.hosts ? system.singleton.host("numbers", Numbers) : system.singleton.proxy("numbers", Numbers);
-const more = additions?.newPackages(system);
 for (const contact of setup.contacts ?? []) void cluster.join(contact);
 
 const answers = {
@@ -150,20 +150,15 @@ const answers = {
   clerks(): Promise<unknown[]> {
     return Promise.all(system.receptionist.lookup(CLERKS).map((found) => found.echo("here")));
   },
-  /** The address of the node that hosts the singleton. */
-  host: async () => (await numbers.next()).by,
-  /** Calls the singleton continuously until {@link answers.taken} is called. @param tolerated error codes */
-  async take(tolerated: readonly string[] = []): Promise<void> {
+  next: () => numbers.next(),
+  /** Calls the singleton continuously until {@link answers.taken} is called. */
+  async take(): Promise<void> {
     const first = await numbers.next();
     taking = (async () => {
       const taken = [first];
       for (let isLast = false; !isLast; await pause(PACE_MS)) {
-        const isEnough = hasEnough;
-        const next = await numbers
-          .next()
-          .catch((error) => (tolerated.includes(error.code) ? undefined : unlessTimedOut(error)));
-        if (next !== undefined) taken.push(next);
-        isLast = isEnough && next !== undefined;
+        isLast = hasEnough;
+        taken.push(await numbers.next());
       }
       return taken;
     })();
@@ -184,16 +179,10 @@ const answers = {
     await system.shutdown();
     return errors;
   },
-  ...(more as ReturnType<typeof newPackages>),
 };
 export type Answers = typeof answers;
 
-/** A released node can lose a call while two connections are merged. */
-function unlessTimedOut(error: unknown): undefined {
-  if (!isActorError(error) || error.code !== "TIMED_OUT") throw error;
-}
-
-function at(other: string): Cluster.UniqueNode {
+function at(other: string): UniqueNode {
   const member = [...cluster.membership].find(({ node }) => node.address === other);
   if (member === undefined) throw new Error(`${other} is not a member`);
   return member.node;

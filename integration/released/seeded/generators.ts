@@ -10,7 +10,7 @@ import { playService, type Service } from "./service.ts";
 /** Plays the program of a seed. @returns a description of the program */
 type Generator = (seed: number, meter: Meter) => Promise<string>;
 
-/** The simulation judges its own rules elsewhere. An earlier release may violate a rule that was added later. */
+/** The simulation judges its own rules elsewhere. The last release may violate a rule that was added later. */
 function simulated(run: typeof runStored): Generator {
   return async (seed, meter) => {
     const report = await run({ seed, nodes: [2, 4], steps: 0, twice: false }, undefined, meter);

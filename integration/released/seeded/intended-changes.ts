@@ -8,16 +8,7 @@ interface IntendedChange extends Pick<Regression, "generator" | "figure"> {
 }
 
 /** The test fails for an entry that explains no regression. So the list is emptied with each release. */
-export const INTENDED_CHANGES: readonly IntendedChange[] = [
-  {
-    generator: "market",
-    figure: "sends that arrived",
-    about: /retrySends: false, .*flaw: a storage full of one value, .*heavyTo: the keys of others/,
-    reason:
-      "A send that finds one growing value full is repeated instead of rejected, so that a deploy with a higher limit " +
-      "delivers it. Sends keep their order, so the later sends of the same sender to that receiver wait.",
-  },
-];
+export const INTENDED_CHANGES: readonly IntendedChange[] = [];
 
 export function explains({ about, figure, generator }: IntendedChange, regression: Regression): boolean {
   return generator === regression.generator && figure === regression.figure && about.test(regression.about);

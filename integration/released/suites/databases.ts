@@ -1,7 +1,7 @@
 import { describe, type ExpectStatic, it } from "vitest";
 import { numbersTo } from "../../harness/registries/numbers.ts";
 import { IN_TIME_MS } from "../../harness/timeouts.ts";
-import { releasesSince, SIXTH_RELEASE } from "../releases.ts";
+import { LAST_RELEASE } from "../releases.ts";
 import { backendOf, DATABASES, startOnDatabase } from "../support/databases.ts";
 import { findRelease, type Packages, TODAY } from "../support/released-packages.ts";
 import { hostWallets, NOTES, type WalletNode } from "../support/wallets.ts";
@@ -20,12 +20,11 @@ interface Records {
   readonly access: { readonly ids: readonly string[]; readonly secrets: readonly string[] };
 }
 
-/** Clusters that use one database one after the other. Each leaves notes, receipts and an undelivered send. */
+/** Clusters that use one database one after the other. Each leaves notes, receipts and undelivered sends. */
 class Turns {
   readonly #adapter: string;
   readonly #options: object;
   readonly #expect: ExpectStatic;
-  readonly #hasFormat3: boolean;
   /** The results of the calls with {@link RECEIPTS}, for each earlier turn that has made them. */
   readonly #receipts: number[][] = [];
   readonly #logged: string[] = [];
@@ -33,9 +32,7 @@ class Turns {
   readonly #orders: unknown[][] = [];
   #records: Records | undefined;
 
-  /** @param hasFormat3 whether the first two turns also leave a backlog and an index */
-  constructor(adapter: string, options: object, expect: ExpectStatic, hasFormat3: boolean) {
-    this.#hasFormat3 = hasFormat3;
+  constructor(adapter: string, options: object, expect: ExpectStatic) {
     this.#adapter = adapter;
     this.#options = options;
     this.#expect = expect;
@@ -59,8 +56,8 @@ class Turns {
       // Only the next turn hosts the receiver.
       node.proxy(`bank-${turn}`);
       for (const amount of [1, 2]) await wallet.pay(KEY, amount, `bank-${turn}`);
-      if (this.#hasFormat3) await this.#expectReceipts(node, packages === TODAY ? 1 : 25);
-      if (this.#hasFormat3 && turn < 2) await this.#leaveBacklogAndIndex(node, turn);
+      await this.#expectReceipts(node, packages === TODAY ? 1 : 25);
+      if (turn < 2) await this.#leaveBacklogAndIndex(node, turn);
       this.#records = await this.#readRecords();
     }
     this.#expect(this.#logged.filter((message) => /damaged|vanished|gone back|later release/.test(message))).toEqual(
@@ -86,7 +83,7 @@ class Turns {
   }
 
   async #expectDelivery({ wallets }: WalletNode): Promise<void> {
-    const sent = { [KEY]: 3, [BUSY_KEY]: this.#hasFormat3 ? SENDS.reduce((sum, amount) => sum + amount) : 0 };
+    const sent = { [KEY]: 3, [BUSY_KEY]: SENDS.reduce((sum, amount) => sum + amount) };
     for (const [key, sum] of Object.entries(sent)) {
       await this.#expect.poll(() => wallets.get(key).add(0), { timeout: IN_TIME_MS }).toBeGreaterThanOrEqual(sum);
       this.#expect(await wallets.get(key).add(0)).toBe(sum);
@@ -158,19 +155,18 @@ function deposit({ once }: WalletNode, turn: number, numbers: readonly number[])
   return Promise.all(numbers.map((number) => once(BUSY_KEY, `${turn} ${number}`).add(1)));
 }
 
-/** Defines an upgrade from this release and a rollback, for each of these adapters of {@link DATABASES}. */
-export async function turnsOnDatabases(commit: string, adapters: readonly string[]): Promise<void> {
-  const release = await findRelease(commit);
-  const hasFormat3 = releasesSince(SIXTH_RELEASE).includes(commit);
+/** Defines an upgrade from the last release and a rollback, for each of these adapters of {@link DATABASES}. */
+export async function turnsOnDatabases(adapters: readonly string[]): Promise<void> {
+  const release = await findRelease(LAST_RELEASE);
 
-  describe(`nodes of release ${commit} and of today on one database`, () => {
+  describe(`nodes of release ${LAST_RELEASE} and of today on one database`, () => {
     for (const adapter of adapters) {
       const create = DATABASES[adapter];
       it.skipIf(!create).concurrent(
-        `keep the cluster and access records, lists, ${hasFormat3 ? "backlogs, indexes, " : ""}receipts and sends in an upgrade and a rollback, with ${adapter}Backend`,
+        `keep the cluster and access records, lists, backlogs, indexes, receipts and sends in an upgrade and a rollback, with ${adapter}Backend`,
         { timeout: 240_000 },
         async ({ expect, onTestFinished }) => {
-          const turns = new Turns(adapter, (await create?.(onTestFinished)) ?? {}, expect, hasFormat3);
+          const turns = new Turns(adapter, (await create?.(onTestFinished)) ?? {}, expect);
           await turns.take(release);
           await turns.take(TODAY, release);
           await turns.take(release, TODAY);

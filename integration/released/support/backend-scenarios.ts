@@ -1,18 +1,15 @@
 import { expect } from "vitest";
 import { numbersTo } from "../../harness/registries/numbers.ts";
-import { FIFTH_RELEASE, releasesSince } from "../releases.ts";
-import { BackendWorld, type WorldNode } from "./backend-world.ts";
-import { type Packages, type Release, TODAY } from "./released-packages.ts";
+import { BackendWorld, type NodeOptions, type WorldNode } from "./backend-world.ts";
+import { type Packages, TODAY } from "./released-packages.ts";
 
 /** Set `ROLLCALL_SEEDS` for a longer series. */
 export const SEEDS = numbersTo(Number(process.env.ROLLCALL_SEEDS) || 1);
 /** Longer than a decision by leases and the minute for which its winner keeps the lease, in virtual milliseconds. */
-export const SETTLED_MS = 150_000;
+const SETTLED_MS = 150_000;
 
 export const hostsOf = (nodes: readonly WorldNode[]) => nodes.map(({ host }) => host);
 export const isUp = ({ system }: WorldNode) => system.cluster.situation.code === "UP";
-const keepsRecord = ({ packages }: WorldNode) =>
-  packages === TODAY || releasesSince(FIFTH_RELEASE).includes((packages as Release).commit);
 const arbiterOf = ({ system }: WorldNode) => system.cluster.explain().downing.record?.arbiter;
 
 /**
@@ -28,23 +25,25 @@ export async function formCluster(release: Packages, seed: number, layout: strin
   return { world, clock: world.simulated.clock, side: world.running.slice(0, words.indexOf("|")) };
 }
 
-/** Checks that exactly these nodes are the cluster, with the right arbiter, and that no two instances have ever run. */
+/** Checks that exactly these nodes are the cluster, that the record decides if it can, and that no two instances have ever run. */
 export async function expectOneCluster(world: BackendWorld, nodes = world.running): Promise<void> {
   expect(world.instances.overlaps()).toEqual([]);
   expect(hostsOf(world.running.filter(isUp))).toEqual(hostsOf(nodes));
+  const hasRecord = nodes.every(({ settings }) => settings === "backend");
   const members = nodes.map(({ system }) => `${system.cluster.self.id} up`).sort();
-  const arbiter = nodes.every(keepsRecord) ? "record" : "leases";
   for (const each of nodes) {
     expect([...each.system.cluster.membership].map(({ node, status }) => `${node.id} ${status}`).sort()).toEqual(
       members,
     );
-    if (keepsRecord(each)) expect(arbiterOf(each)).toBe(arbiter);
     await world.simulated.clock.settle(each.touch());
-    const old = nodes.flatMap((node) => (keepsRecord(node) ? [] : node.system.cluster.self.address));
-    if (keepsRecord(each)) expect(each.system.cluster.explain().protection?.exempt.toSorted()).toEqual(old.sort());
+    if (!hasRecord) continue;
+    expect(arbiterOf(each)).toBe("record");
+    const { differentSettings = [], protection } = each.system.cluster.explain();
+    expect([differentSettings, protection?.exempt]).toEqual([[], []]);
   }
   expect(world.instances.active).toHaveLength(1);
-  expect([...world.logged].filter((message) => /invalid|differ/.test(message))).toEqual([]);
+  // Nodes warn when they replace a record that they cannot read.
+  expect([...world.logged].filter((message) => /invalid|(cluster|access) record/.test(message))).toEqual([]);
 }
 
 /** Cuts a side off, restarts the nodes that go down behind the partition, and heals it. @returns the nodes that stayed up */
@@ -52,7 +51,7 @@ export async function partition(world: BackendWorld, side: readonly WorldNode[])
   const { clock, network } = world.simulated;
   const nodes = world.running;
   const heal = network.partition(hostsOf(side), hostsOf(nodes.filter((node) => !side.includes(node))));
-  for (const { host, packages, system } of nodes) void system.terminated.then(() => world.start(packages, host));
+  for (const { host, packages, system } of nodes) void system.terminated.then(() => world.start(packages, { host }));
   await clock.advance(SETTLED_MS);
   const winners = nodes.filter(isUp);
   await expectOneCluster(world, winners);
@@ -63,17 +62,15 @@ export async function partition(world: BackendWorld, side: readonly WorldNode[])
   return winners;
 }
 
-/** Checks that the larger side stays. While leases decide, the one of two equal sides that notices first can win. */
-export async function expectLargerSideToStay(world: BackendWorld, side: readonly WorldNode[]): Promise<void> {
-  const others = world.running.filter((node) => !side.includes(node));
-  const largest = [side, others].filter(({ length }) => 2 * length >= world.running.length);
-  expect(largest.map(hostsOf)).toContainEqual(hostsOf(await partition(world, side)));
+/** What the nodes run after one rolling restart. */
+interface Round extends NodeOptions {
+  readonly packages: Packages;
 }
 
-/** Replaces each node by one of today and then by one of the release, while all call the singleton. No call may fail. */
-export async function rollForwardAndBack(
+/** Replaces each node in each round, while all call the singleton. No call may fail, and no two instances may run. */
+export async function roll(
   world: BackendWorld,
-  release: Packages,
+  rounds: readonly Round[],
   place: "beside" | "in place of",
 ): Promise<void> {
   const { clock } = world.simulated;
@@ -84,12 +81,12 @@ export async function rollForwardAndBack(
     timer = clock.schedule(50, call);
   };
   let timer = clock.schedule(0, call);
-  for (const packages of [TODAY, release]) {
+  for (const { packages, ...options } of rounds) {
     for (leaving of world.running) {
-      if (place === "beside") await world.join(packages);
+      if (place === "beside") await world.join(packages, options);
       await clock.settle(Promise.all(calls));
       await clock.settle(leaving.system.shutdown());
-      if (place === "in place of") await world.join(packages, leaving.host);
+      if (place === "in place of") await world.join(packages, { ...options, host: leaving.host });
       await clock.advance(5_000);
       await expectOneCluster(world);
     }

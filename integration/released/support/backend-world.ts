@@ -8,7 +8,16 @@ import { type Packages, TODAY } from "./released-packages.ts";
 
 const { randomNodeId, seededRandom, SimulatedCluster } = load<typeof Testkit>(TODAY, "@rollcall/testkit");
 
+export interface NodeOptions {
+  /** Default: a new one. */
+  readonly host?: string;
+  readonly secret?: string | undefined;
+  /** The stages of adding a backend to a running cluster. Default: `backend`. */
+  readonly settings?: "discovery, lease and downing" | "backend and downing" | "backend";
+}
+
 export interface WorldNode {
+  readonly settings: NodeOptions["settings"];
   readonly packages: Packages;
   readonly host: string;
   readonly system: Cluster.ClusterSystem;
@@ -17,7 +26,7 @@ export interface WorldNode {
   touch(): Promise<void>;
 }
 
-/** Nodes of several releases with one simulated backend and no other settings, in virtual time. All host a singleton. */
+/** Nodes of both releases with one simulated backend, in virtual time. All host a singleton. */
 export class BackendWorld {
   readonly simulated: Testkit.SimulatedCluster;
   readonly instances = new Instances();
@@ -31,9 +40,9 @@ export class BackendWorld {
     this.simulated = new SimulatedCluster({ seed });
   }
 
-  /** @param host default: a new one */
-  async start(packages: Packages, host = `10.0.0.${++this.#hosts}`, secret?: string): Promise<WorldNode> {
-    const { CLUSTER_TOKENS, ClusterSystem } = load<typeof Cluster>(packages, "@rollcall/cluster");
+  async start(packages: Packages, options: NodeOptions = {}): Promise<WorldNode> {
+    const { host = `10.0.0.${++this.#hosts}`, secret, settings: stage = "backend" } = options;
+    const { CLUSTER_TOKENS, ClusterSystem, leaseMajority } = load<typeof Cluster>(packages, "@rollcall/cluster");
     const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
     const { defineBackend } = load<typeof Backends>(packages, "@rollcall/core/backend");
     const { instances, simulated } = this;
@@ -49,7 +58,11 @@ export class BackendWorld {
       settings.node.host = host;
       if (secret !== undefined) settings.secret = secret;
       settings.logger = { debug() {}, info() {}, warn: log, error: log };
-      settings.backend = defineBackend({ name: "simulated", open });
+      if (stage === "discovery, lease and downing") {
+        settings.discovery = simulated.registry.discovery(clock);
+        settings.lease = simulated.leases.lease(clock, host);
+      } else settings.backend = defineBackend({ name: "simulated", open });
+      if (stage !== "backend") settings.downing = leaseMajority();
       settings.register = (container) => {
         container.registerInstance(CLUSTER_TOKENS.clock, clock);
         container.registerInstance(CLUSTER_TOKENS.random, random);
@@ -70,15 +83,15 @@ export class BackendWorld {
       }
     }
     const singleton = system.singleton.host("singleton", Owner);
-    const node = { packages, host, system, clock, touch: () => singleton.touch() };
+    const node = { settings: stage, packages, host, system, clock, touch: () => singleton.touch() };
     this.running = [...this.running, node];
     void system.terminated.then(() => this.#forget(node));
     return node;
   }
 
   /** Starts a node, and waits until it is up. */
-  async join(packages: Packages, host?: string, secret?: string): Promise<WorldNode> {
-    const node = await this.start(packages, host, secret);
+  async join(packages: Packages, options?: NodeOptions): Promise<WorldNode> {
+    const node = await this.start(packages, options);
     await this.simulated.clock.settle(node.system.cluster.joined());
     return node;
   }

@@ -19,12 +19,9 @@ export interface CounterNode {
 
 /** Nodes of several releases, whose counters are in one simulated store. */
 export class CounterWorld extends MixedWorld {
-  readonly alarms = { fail: false };
-
   async add(packages: Packages, host: string, types = 1): Promise<CounterNode> {
     const { DistributedActor } = load<typeof Actors>(packages, "@rollcall/cluster/actors");
     const { entities } = load<typeof Entities>(packages, "@rollcall/entities");
-    const { alarms } = this;
     const system = await this.start(packages, host);
     const store = this.simulated.store.connect(this.clockOf(system), host);
 
@@ -41,7 +38,6 @@ export class CounterWorld extends MixedWorld {
       }
 
       onAlarm(): void {
-        if (alarms.fail) throw new Error("the handler fails");
         this.add(1_000_000);
       }
     }

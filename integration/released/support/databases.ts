@@ -73,7 +73,7 @@ export function startOnDatabase(
     settings.node.port = 0;
     settings.backend = backendOf(packages, adapter, options);
     settings.actors.callTimeoutMs = 60_000;
-    // The earlier releases have to read sends and tasks that carry a context.
+    // The release has to read sends and tasks that carry a context.
     if (packages === TODAY)
       settings.actors.interceptors = [{ prepareSend: (context) => void Object.assign(context, { tenant: "Zoë" }) }];
     if (logger !== undefined) settings.logger = logger;

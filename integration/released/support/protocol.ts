@@ -11,18 +11,15 @@ export interface NodeSetup {
   readonly formationOf?: number;
   readonly secret?: string;
   readonly tls?: TlsSettings;
-  /** Only for nodes of today. */
   readonly transition?: "secret" | "tls";
   /** Whether the node can host the singleton, or only calls it. */
   readonly hosts?: boolean;
-  /** What the node says about itself. The first release has no such setting. */
+  /** What the node says about itself. */
   readonly zone?: string;
-  /** A file for leases, which all nodes with this setting share. The first release has no leases. */
+  /** A file for leases, which all nodes with this setting share. */
   readonly lease?: string;
   /** An adapter's lease, which the program takes and releases on request. */
   readonly registryLease?: AdapterSetup;
-  /** Whether the node uses the packages that the first release does not have. */
-  readonly newPackages?: boolean;
   /** The additional size of the singleton's state, in bytes. */
   readonly ballast?: number;
   readonly callTimeoutMs?: number;

@@ -71,8 +71,7 @@ async function build(commit: string, folder: string): Promise<void> {
   // One thread and fewer garbage collections save processor time, which other test files need meanwhile.
   const env = { ...process.env, GOGC: "400" };
   await run([join(MODULES, ".bin/tsc"), "-b", "--noCheck", "--singleThreaded"], { cwd: folder, env });
-  const declarations = join(folder, "scripts/declarations.ts");
-  if (existsSync(declarations)) await run([process.execPath, declarations], { cwd: folder });
+  await run([process.execPath, "scripts/declarations.ts"], { cwd: folder });
   await run([process.execPath, "scripts/bundle.ts"], { cwd: folder });
 }
 

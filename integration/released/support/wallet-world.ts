@@ -1,12 +1,10 @@
 import { MixedWorld } from "./mixed-world.ts";
 import { type Packages, TODAY } from "./released-packages.ts";
-import { hostWallets, type WalletNode, type WalletOptions } from "./wallets.ts";
+import { hostWallets, type WalletNode } from "./wallets.ts";
 
 /** Nodes of several releases, whose wallets are in one simulated store. */
 export class WalletWorld extends MixedWorld {
   readonly clock = this.simulated.clock;
-  /** For the nodes that start from now on. */
-  options: WalletOptions = {};
   #nodes = 0;
 
   /** Begins with two members that host no wallets, so that the cluster outlasts all hosts. */
@@ -19,13 +17,7 @@ export class WalletWorld extends MixedWorld {
   async add(packages: Packages, type?: string): Promise<WalletNode> {
     const host = `10.0.1.${++this.#nodes}`;
     const system = await this.start(packages, host);
-    const node = hostWallets(
-      packages,
-      system,
-      this.simulated.store.connect(this.clockOf(system), host),
-      type,
-      this.options,
-    );
+    const node = hostWallets(packages, system, this.simulated.store.connect(this.clockOf(system), host), type);
     await this.clock.advance(15_000);
     return node;
   }
@@ -37,10 +29,5 @@ export class WalletWorld extends MixedWorld {
 
   failureOf(call: Promise<unknown>): Promise<unknown> {
     return this.clock.settle(call.catch((error: unknown) => error));
-  }
-
-  stored(key: string, type = "wallet") {
-    const { alarms = [], state = null } = this.simulated.store.read({ collection: `orders/${type}`, key }) ?? {};
-    return { alarms, state };
   }
 }

@@ -10,16 +10,9 @@ import type { Packages } from "./released-packages.ts";
 export const NOTES = numbersTo(200).map((number) => `note ${number}`);
 
 export type WalletNode = ReturnType<typeof hostWallets>;
-export type WalletOptions = Pick<Actors.StorageOptions, "receiptLifetimeMs">;
 
-/** Hosts wallets with the packages of a release. The methods for notes and `pay` need lists and sends. */
-export function hostWallets(
-  packages: Packages,
-  system: ClusterSystem,
-  store: Store | true,
-  type = "wallet",
-  options: WalletOptions = {},
-) {
+/** Hosts wallets with the packages of a release. */
+export function hostWallets(packages: Packages, system: ClusterSystem, store: Store | true, type = "wallet") {
   const { DistributedActor, followList, replaceEntry, startTask, withOptions } = load<typeof Actors>(
     packages,
     "@rollcall/cluster/actors",
@@ -32,7 +25,6 @@ export function hostWallets(
     "keep",
     "note",
     "notes",
-    "dropNotes",
     "blankNote",
     "order",
     "pay",
@@ -66,13 +58,6 @@ export function hostWallets(
       return this.context.storage.list("notes").slice();
     }
 
-    /** @param keep how many stay. Default: the list is deleted */
-    dropNotes(keep?: number): void {
-      const notes = this.context.storage.list("notes");
-      if (keep === undefined) notes.delete();
-      else notes.trim(keep);
-    }
-
     blankNote(position: number): void {
       replaceEntry(this.context.storage.list("notes"), position, "");
     }
@@ -94,7 +79,7 @@ export function hostWallets(
       yield* followList(this.context.storage.list("notes"));
     }
 
-    /** Adds 100 after ten seconds. Needs tasks. */
+    /** Adds 100 after ten seconds. */
     earn(): void {
       startTask(this.context.storage, "earn");
     }
@@ -113,7 +98,7 @@ export function hostWallets(
       this.context.storage.delete(name);
     }
   }
-  const wallets = entities(system).host(type, { actor: Wallet, store, ...options });
+  const wallets = entities(system).host(type, { actor: Wallet, store });
   // A thousand of these calls to one key must not depend on the speed of the machine.
   const once = (key: string, idempotencyKey: string) =>
     withOptions(wallets.get(key), { idempotencyKey, timeoutMs: 60_000 });
