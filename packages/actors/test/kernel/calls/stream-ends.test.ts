@@ -161,9 +161,9 @@ describe.each(["local", "remote"] as const)("a stream of a %s actor", (which) =>
   it("keeps its actor from being idle until it has ended", async () => {
     await using world = await scene();
     const stream = await world.open(world[which].listen("a"));
-    expect(actorsOf(world.there).handledBy("room")).toBeUndefined();
+    expect(actorsOf(world.there).cellOf("room")?.isIdle).toBe(false);
     await world.timeOf(stream.return?.());
-    expect(actorsOf(world.there).handledBy("room")).toBe(1);
+    expect(actorsOf(world.there).cellOf("room")).toMatchObject({ isIdle: true, handled: 1 });
   });
 
   it("has ended before onStop, and tells its reader to open it again", async () => {
