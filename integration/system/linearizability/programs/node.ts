@@ -8,8 +8,7 @@ import type { ActorRef } from "@rollcall/cluster/actors";
 import type { Backend } from "@rollcall/core/backend";
 import type { Store } from "@rollcall/core/store";
 import { entities } from "@rollcall/entities";
-// Earlier releases run this program too, and do not export `postgresBackend`.
-import * as postgres from "@rollcall/postgres";
+import { postgresBackend, postgresDiscovery, postgresLease, postgresStore } from "@rollcall/postgres";
 import { schedule } from "@rollcall/schedule";
 import pg from "pg";
 import { emitSync, openAdapter, readSetup, serve } from "../../../harness/processes/parent.ts";
@@ -25,7 +24,6 @@ import {
   typeOf,
 } from "../support/protocol.ts";
 import { Caller } from "./caller.ts";
-import { HAS_TASKS } from "./features.ts";
 import { FencedList } from "./fenced-list.ts";
 import { Account, List, Registers, writeByTask } from "./stored-actors.ts";
 import { payTwice, Wallet } from "./wallet.ts";
@@ -47,12 +45,12 @@ const system = await ClusterSystem.start(SYSTEM, (settings) => {
   // The other machines are in the test's own network.
   settings.insecure = true;
   if (strategy === "record") {
-    settings.backend = backend ?? postgres.postgresBackend({ url });
+    settings.backend = backend ?? postgresBackend({ url });
     return;
   }
-  settings.discovery = other?.discovery ?? postgres.postgresDiscovery({ service: SYSTEM, url });
+  settings.discovery = other?.discovery ?? postgresDiscovery({ service: SYSTEM, url });
   if (strategy === "default") return;
-  settings.lease = other?.lease ?? postgres.postgresLease({ service: SYSTEM, url });
+  settings.lease = other?.lease ?? postgresLease({ service: SYSTEM, url });
   settings.downing = leaseMajority();
 });
 void system.terminated.then(() => process.exit(1));
@@ -95,7 +93,7 @@ async function perform(call: Invocation): Promise<Result> {
       if (type === "wallet") return { values: await wallets.get(key)[read]() };
       return type === "list" ? { values: await lists.get(key)[read]() } : { value: await register()[read](key) };
     case "write":
-      await (HAS_TASKS && /[0-2]$/.test(id) ? writeByTask(register(), key, id) : register().write(key, id));
+      await (/[0-2]$/.test(id) ? writeByTask(register(), key, id) : register().write(key, id));
       return {};
     case "compareAndSet":
       return { value: await register().compareAndSet(key, call.expected, id) };
@@ -117,21 +115,18 @@ async function perform(call: Invocation): Promise<Result> {
 }
 
 function openStore(): Store {
-  const intact = other?.store ?? postgres.postgresStore({ url });
-  return setup.ignoresVersions ? ignoringVersions(intact) : intact;
+  const intact = other?.store ?? postgresStore({ url });
+  return setup.dropsWrites ? droppingWrites(intact) : intact;
 }
 
-/** A broken store, which applies the writes that it has to refuse. */
-function ignoringVersions(correct: Store): Store {
+/** A broken store, which confirms the writes of registers, lists and accounts, and does not apply them. */
+function droppingWrites(correct: Store): Store {
   return {
     ...correct,
     async commit(writes, request) {
-      const results = await correct.commit(writes, request);
-      const fenced = writes.filter((_, at) => results[at] === "fenced");
-      if (fenced.length === 0) return results;
-      const records = await correct.claim(fenced, request);
-      await correct.commit(fenced.map((write, at) => ({ ...write, version: records[at]?.version ?? 0 })));
-      return results.map(() => "ok");
+      const kept = writes.filter(({ collection }) => !/\/(register|list|account)$/.test(collection));
+      const results = kept.length === 0 ? [] : await correct.commit(kept, request);
+      return writes.map((write) => results[kept.indexOf(write)] ?? "ok");
     },
   };
 }

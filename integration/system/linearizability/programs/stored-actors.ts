@@ -1,18 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
+import { type ActorRef, DistributedActor, startTask } from "@rollcall/cluster/actors";
 import { INSUFFICIENT_FUNDS } from "../support/protocol.ts";
-import { QUERY, startTask } from "./features.ts";
 
 /** Registers by name. An entity has one, and the singleton has one for each round. */
-export class Registers extends DistributedActor.with(
-  "read",
-  "write",
-  "compareAndSet",
-  "delete",
-  "order",
-  "fail",
-  QUERY,
-) {
+export class Registers extends DistributedActor.with("read", "write", "compareAndSet", "delete", "order", "fail", {
+  queries: ["query"],
+}) {
   query(name: string): string {
     return this.read(name);
   }
@@ -68,7 +61,7 @@ export async function writeByTask(register: ActorRef<Registers>, name: string, v
   }
 }
 
-export class List extends DistributedActor.with("read", "append", QUERY) {
+export class List extends DistributedActor.with("read", "append", { queries: ["query"] }) {
   query(): string[] {
     return this.read();
   }

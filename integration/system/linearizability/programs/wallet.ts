@@ -1,6 +1,5 @@
 import { type ActorRef, DistributedActor, type FailedSend, isActorError, withOptions } from "@rollcall/cluster/actors";
 import { isRejected, type LedgerEntry } from "../support/protocol.ts";
-import { QUERY } from "./features.ts";
 
 /** Two or three entries fill a page. */
 const PADDING = "x".repeat(4_500);
@@ -9,7 +8,7 @@ const PADDING = "x".repeat(4_500);
  * Pays another wallet with `storage.send`, and books each payment in a `storage.list`. The balance begins at 0 and can be
  * negative. The values have the ids of all payments, credits and refunds, so that the audit can compare them.
  */
-export class Wallet extends DistributedActor.with("read", "pay", "credit", QUERY) {
+export class Wallet extends DistributedActor.with("read", "pay", "credit", { queries: ["query"] }) {
   query(): Promise<string[]> {
     return this.read();
   }

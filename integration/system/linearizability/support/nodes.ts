@@ -10,9 +10,7 @@ const RESTART_MS = 500;
 export const MACHINES: readonly number[] = [1, 2, 3];
 
 export interface SharedSetup extends Omit<NodeSetup, "caller" | "hasWallets" | "host" | "round"> {
-  /** The folder with the packages of a release. Default: today's packages. */
-  readonly packages?: string | undefined;
-  /** For a mixed cluster: the folders with the packages of single machines. Their releases have to run wallets. */
+  /** For a mixed cluster: the folders with the packages of single machines. */
   readonly packagesByMachine?: Readonly<Record<number, string>>;
 }
 
@@ -27,8 +25,8 @@ export class Nodes implements AsyncDisposable {
   readonly arbiters = new Set<string | undefined>();
   /** The number of processes so far. */
   started = 0;
-  /** Whether the nodes call wallets, which earlier releases cannot run. */
-  hasWallets: boolean;
+  /** Whether the nodes call wallets. */
+  hasWallets = true;
   readonly #site: Site;
   readonly #setup: SharedSetup;
   readonly #onLog: (line: string) => void;
@@ -41,7 +39,6 @@ export class Nodes implements AsyncDisposable {
   constructor(site: Site, setup: SharedSetup, onLog: (line: string) => void) {
     this.#site = site;
     this.#setup = setup;
-    this.hasWallets = setup.packages === undefined;
     this.#onLog = onLog;
   }
 
@@ -96,8 +93,8 @@ export class Nodes implements AsyncDisposable {
   }
 
   #launch(machine: number): Node {
-    const { packages: usual, packagesByMachine, ...shared } = this.#setup;
-    const packages = packagesByMachine?.[machine] ?? usual;
+    const { packagesByMachine, ...shared } = this.#setup;
+    const packages = packagesByMachine?.[machine];
     const setup: NodeSetup = {
       ...shared,
       host: addressOf(machine),

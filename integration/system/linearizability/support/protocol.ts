@@ -53,7 +53,7 @@ export interface NodeSetup {
   /** Whether the node calls wallets. */
   readonly hasWallets: boolean;
   /** Breaks the store, to show that the trial notices it. */
-  readonly ignoresVersions?: boolean | undefined;
+  readonly dropsWrites?: boolean | undefined;
 }
 
 export type Request =

@@ -1,8 +1,7 @@
-/** A node with a backend and a singleton: `node.ts SETUP`. It also runs with the packages of a release. */
+/** A node with a backend and a singleton: `node.ts SETUP`. */
 
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
-import { setTimeout as sleep } from "node:timers/promises";
 import { type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import type { Backend } from "@rollcall/core/backend";
@@ -24,8 +23,6 @@ export type NodeEvent =
   | { readonly kind: "started" | "stopped"; readonly at: number };
 
 export type NodeHandlers = typeof handlers;
-
-const CALL_EVERY_MS = 20;
 
 const setup = readSetup<NodeSetup>();
 const say = emitSync<NodeEvent>;
@@ -61,27 +58,11 @@ const system = await ClusterSystem.start("orders", (settings) => {
 const { cluster } = system;
 const singleton = system.singleton.host("owner", Owner);
 
-const calls = { confirmed: 0, failures: [] as string[] };
-let calling: Promise<void> | undefined;
-let isLeaving = false;
-
-async function keepCalling(): Promise<void> {
-  for (; !isLeaving; await sleep(CALL_EVERY_MS)) {
-    await singleton.touch().then(
-      () => calls.confirmed++,
-      (error) => calls.failures.push(String(error)),
-    );
-  }
-}
-
 const handlers = {
   members: () =>
     [...cluster.membership].filter(({ status }) => status !== "down").map(({ node, status }) => `${node.id} ${status}`),
   arbiter: () => cluster.explain().downing.record?.arbiter,
   touch: () => singleton.touch(),
-  keepCalling() {
-    calling = keepCalling();
-  },
   /** What the registry holds, and how long its leases last. */
   async stored() {
     const parts = backend.open({ system: "orders" });
@@ -89,12 +70,6 @@ const handlers = {
     const text = (await values?.read("orders/$cluster"))?.value ?? "{}";
     await parts[Symbol.asyncDispose]();
     return { ttlMs, ...(JSON.parse(text) as { owner: string; tombstones: string[]; accusation?: object }) };
-  },
-  async leave() {
-    isLeaving = true;
-    await calling;
-    await system.shutdown();
-    return calls;
   },
 };
 serve(handlers);

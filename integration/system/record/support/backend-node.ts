@@ -17,14 +17,14 @@ export class BackendNode extends NodeProcess<NodeEvent, NodeHandlers> {
   readonly setup: NodeSetup;
   id = "";
 
-  private constructor(setup: NodeSetup, packages: string | undefined) {
-    super(PROGRAM, { setup, packages, serves: true, onEnd: onTestFinished });
+  private constructor(setup: NodeSetup) {
+    super(PROGRAM, { setup, serves: true, onEnd: onTestFinished });
     this.setup = setup;
   }
 
-  /** Resolves when the node is up. @param packages the folder of a release */
-  static async start(setup: NodeSetup, packages?: string): Promise<BackendNode> {
-    const node = new BackendNode(setup, packages);
+  /** Resolves when the node is up. */
+  static async start(setup: NodeSetup): Promise<BackendNode> {
+    const node = new BackendNode(setup);
     node.id = (await node.firstEvent("up")).id;
     return node;
   }

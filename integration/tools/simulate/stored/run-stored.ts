@@ -68,7 +68,7 @@ async function play({ check, nodes, seed }: Task, onTrace?: (line: string) => vo
   conditions.recovered();
 
   scene.load = "everything";
-  // A node of an earlier release loads records without asking their owners.
+  // Another program loads records without asking their owners.
   world.repeat(8_000, () => void failureOf(store.connect().claim([recordOf(pick(world.random, KEYS))])));
   for (const step of plan.events) {
     conditions.begins(...step);
