@@ -41,6 +41,8 @@ const STATUS: Readonly<Record<ManagementErrorCode, number>> = {
   FAILED: 500,
 };
 
+const BRAND = Symbol.for("@rollcall/management.error");
+
 /** An error that the client receives, with its message. */
 export class ManagementError extends Error {
   override readonly name = "ManagementError";
@@ -50,6 +52,7 @@ export class ManagementError extends Error {
   /** @param message what happened, and what to do. Contains no secret */
   constructor(code: ManagementErrorCode, message: string, headers: Readonly<Record<string, string>> = {}) {
     super(message);
+    Object.defineProperty(this, BRAND, { value: true });
     this.code = code;
     this.headers = headers;
   }
@@ -58,4 +61,9 @@ export class ManagementError extends Error {
   get status(): number {
     return STATUS[this.code];
   }
+}
+
+/** Whether a value is a `ManagementError` of any copy of this package. */
+export function isManagementError(value: unknown): value is ManagementError {
+  return value instanceof Error && BRAND in value;
 }

@@ -47,7 +47,7 @@ function expiries(nodes: readonly TlsNode[]): Finding[] {
   >();
   for (const node of nodes) {
     for (const { fingerprint, hasExpired } of node.expiring ?? []) {
-      const authority = node.chain?.find((each) => each.fingerprint === fingerprint);
+      const authority = node.chain.find((each) => each.fingerprint === fingerprint);
       const key = `${authority?.fingerprint} ${hasExpired}`;
       const group = groups.get(key) ?? { authority: authority?.subject, hasExpired, dates: [], of: [] };
       group.dates.push((authority ?? node.certificate).expires);

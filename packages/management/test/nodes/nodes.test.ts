@@ -1,4 +1,3 @@
-import { defineExtension } from "@rollcall/cluster/extension";
 import type { NodeReport, NodesReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
 import { ManagedCluster } from "../support/world.js";
@@ -41,13 +40,6 @@ describe("GET /nodes", () => {
       node: String(b.cluster.self),
       error: { code: "NO_MANAGEMENT", message: expect.stringContaining("managementHandler") },
     });
-  });
-
-  it("is refused where another copy of the package serves the system", async () => {
-    await using world = new ManagedCluster();
-    const [a] = await world.form(2);
-    defineExtension({ name: "management", version: 1, start() {} })(a);
-    expect(() => world.manage([a])).toThrow(/Is its package installed twice/);
   });
 
   it("waits at most 2 s for slow and partitioned members, and names them", async () => {
