@@ -33,16 +33,17 @@ export type Admission = { readonly protocol: ProtocolVersion } | Reject;
 export function admitOffer(offer: Offer, view: AdmissionView): Admission {
   const { self } = view;
   const { from } = offer;
-  const protocol = negotiateVersion(PROTOCOL_VERSION, offer.protocol);
-  if (protocol === undefined) {
-    const versions = `${formatVersion(offer.protocol)} was offered, ${formatVersion(PROTOCOL_VERSION)} is spoken here`;
-    return reject("INCOMPATIBLE_PROTOCOL", `protocol ${versions}; ${SUPPORTED_VERSIONS}`);
-  }
+  // The system comes first, because a refused protocol keeps the peer from forming a cluster.
   if (from.system !== self.system) {
     return reject(
       "WRONG_SYSTEM",
       `this is system ${self.system}, the offer comes from system ${from.system}; ${SAME_NAME}`,
     );
+  }
+  const protocol = negotiateVersion(PROTOCOL_VERSION, offer.protocol);
+  if (protocol === undefined) {
+    const versions = `${formatVersion(offer.protocol)} was offered, ${formatVersion(PROTOCOL_VERSION)} is spoken here`;
+    return reject("INCOMPATIBLE_PROTOCOL", `protocol ${versions}; ${SUPPORTED_VERSIONS}`);
   }
   if (from.id === self.id) {
     return addressKey(from) === addressKey(self)

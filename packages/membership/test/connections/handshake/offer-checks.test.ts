@@ -64,6 +64,12 @@ const refusals: [code: string, when: string, Partial<Offer>, Circumstances][] = 
   ["WRONG_SYSTEM", "the system has another name", { from: new UniqueNode("other", "10.0.0.2", 7337, peer.id) }, {}],
   [
     "WRONG_SYSTEM",
+    "another system has another protocol too",
+    { from: new UniqueNode("other", "10.0.0.2", 7337, peer.id), protocol: { major, minor: 12, patch: 0 } },
+    {},
+  ],
+  [
+    "WRONG_SYSTEM",
     "the system's name differs by case",
     { from: new UniqueNode("Test", "10.0.0.2", 7337, peer.id) },
     {},
