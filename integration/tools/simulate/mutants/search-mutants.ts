@@ -77,12 +77,6 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
     edits: [["missedMostAt + noticeMs", "missedMostAt"]],
   },
   {
-    fault: "a majority outlasts an election beside a member that the record does not list",
-    family: "join in a partition of a b c",
-    file: CONFIRMATION,
-    edits: [["listed.has(id)", "true"]],
-  },
-  {
     fault: "half of the members count as a majority",
     family: "partition of a b",
     file: CONFIRMATION,

@@ -14,8 +14,8 @@
  *   drops its stored instances at once, and serves no calls of the type, not even until its shards have moved. A
  *   cordoned host is resting, or it is `unfit` if waiting will not help. A host that rests for a `ProgramFault` is not
  *   cordoned.
- * - *Aside* is a synonym of cordoned in identifiers and on the wire. `setCordoned` covers both causes.
- *   `StoreAgreement.isCordoned` covers only the other database. `StoreSession.aside`, and with it `isCordoned` of a
+ * - On the wire, a cordoned host is *aside*. `setCordoned` covers both causes. `StoreAgreement.isCordoned` covers
+ *   only the other database. `StoreSession.cordoned`, and with it `isCordoned` of a
  *   `TypeStorage` or a `ShardGroup`, covers only an illness.
  * - A shard, not a host, is *vacated* when its cordoned host has advertised that no code of the program can run in the
  *   shard any more. The next owner then needs no grant from that host (`VacatedShards`). `vacate` of a lock is

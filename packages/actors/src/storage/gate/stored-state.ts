@@ -4,17 +4,17 @@ import type { CallContext, Stored } from "../../kernel/index.js";
 
 const FORMAT = 1;
 /**
- * The format number of a state with lists, receipts or sends. Releases without these features would drop them, and
- * refuse this number instead. Other states keep format 1, so those releases can still read them.
+ * The format number of a state with lists, receipts or sends. A state has the lowest format that can hold it, and a
+ * reader refuses a format that it does not know, so that no reader drops a part of a state.
  */
 export const SECTIONS_FORMAT = 2;
 /**
- * The format number of a state with an overflow list of sends (a backlog). Nodes that know only format 2 refuse it,
- * because they would let new sends overtake the backlog, and never deliver the backlog.
+ * The format number of a state with an overflow list of sends (a backlog). A reader of format 2 has to refuse it,
+ * because it would let new sends overtake the backlog, and never deliver the backlog.
  */
 const BACKLOG_FORMAT = 3;
 /**
- * The format number of a state with a task. Releases without tasks refuse it, because they would pass the task to
+ * The format number of a state with a task. A reader of format 3 has to refuse it, because it would pass the task to
  * `onAlarm` and delete it.
  */
 const TASK_FORMAT = 4;
