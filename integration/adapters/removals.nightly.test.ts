@@ -77,7 +77,7 @@ const REGISTRIES: Record<string, (() => Promise<Discovery>) | undefined> = {
   "Consul's catalog":
     consul && (async () => consulDiscovery({ service, url: await start(ConsulServer, consul), register: "catalog" })),
   etcd: etcd && (async () => etcdDiscovery({ service, url: await start(EtcdServer, etcd) })),
-  NATS: newNats.program && on(natsRegistry("NATS", newNats.program), { answerTimeoutMs: undefined }),
+  NATS: newNats.program && on(natsRegistry("NATS", newNats.program), { timeoutMs: undefined }),
   Redis: redis.program && on(redisRegistry("Redis", redis.program)),
   PostgreSQL: postgres && on(postgresRegistry(postgres)),
   MariaDB: mariadb && on(mysqlRegistry(mariadb), { pollMs: 50 }),

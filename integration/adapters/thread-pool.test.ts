@@ -42,8 +42,8 @@ const ADAPTERS: Record<string, () => ServiceDiscovery & AsyncDisposable> = {
   "MongoDB's CA": () =>
     mongodbDiscovery({ service, url: `mongodb://${address}/shop?tls=true&tlsCAFile=${file}`, timeoutMs: 100 }),
   "MySQL's CA": () => mysqlDiscovery({ service, url: `mysql://me@${address}/shop?ssl-ca=${file}` }),
-  "the CA of NATS": () => natsDiscovery({ service, servers: [address], tls: { caFile: file } }),
-  "the credentials of NATS": () => natsDiscovery({ service, servers: [address], auth: { credsFile: file } }),
+  "the CA of NATS": () => natsDiscovery({ service, url: [address], tls: { caFile: file } }),
+  "the credentials of NATS": () => natsDiscovery({ service, url: [address], auth: { credsFile: file } }),
   "PostgreSQL's CA": () => postgresDiscovery({ service, url: `postgres://me@${address}/shop?sslrootcert=${file}` }),
   "PostgreSQL's default CA": () => postgresDiscovery({ service, url: `postgres://me@${address}/shop?sslmode=require` }),
 };

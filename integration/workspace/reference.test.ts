@@ -1,19 +1,21 @@
 import { join } from "node:path";
-import { AWS_DEFAULTS } from "@rollcall/aws";
 import { defaultSettings } from "@rollcall/cluster";
-import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "@rollcall/consul";
-import { DNS_DEFAULTS } from "@rollcall/dns";
-import { ETCD_DEFAULTS, ETCD_LEASE_DEFAULTS } from "@rollcall/etcd";
-import { EXEC_DEFAULTS } from "@rollcall/exec";
-import { HTTP_DEFAULTS } from "@rollcall/http";
-import { KUBERNETES_DEFAULTS, KUBERNETES_LEASE_DEFAULTS } from "@rollcall/kubernetes";
-import { MDNS_DEFAULTS } from "@rollcall/mdns";
-import { NATS_DEFAULTS } from "@rollcall/nats";
-import { POSTGRES_DEFAULTS, POSTGRES_LEASE_DEFAULTS } from "@rollcall/postgres";
-import { REDIS_DEFAULTS } from "@rollcall/redis";
-import { SQLITE_STORE_DEFAULTS } from "@rollcall/sqlite";
-import { STATIC_DEFAULTS } from "@rollcall/static";
 import { beforeAll, describe, expect, it } from "vitest";
+import { AWS_DEFAULTS } from "../../adapters/aws/src/options.ts";
+import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "../../adapters/consul/src/options.ts";
+import { DNS_DEFAULTS } from "../../adapters/dns/src/options.ts";
+import { ETCD_DEFAULTS, ETCD_LEASE_DEFAULTS } from "../../adapters/etcd/src/options.ts";
+import { EXEC_DEFAULTS } from "../../adapters/exec/src/options.ts";
+import { HTTP_DEFAULTS } from "../../adapters/http/src/options.ts";
+import { KUBERNETES_LEASE_DEFAULTS } from "../../adapters/kubernetes/src/lease/lease-options.ts";
+import { KUBERNETES_DEFAULTS } from "../../adapters/kubernetes/src/options.ts";
+import { MDNS_DEFAULTS } from "../../adapters/mdns/src/options.ts";
+import { NATS_DEFAULTS } from "../../adapters/nats/src/setup/options.ts";
+import { POSTGRES_LEASE_DEFAULTS } from "../../adapters/postgres/src/lease.ts";
+import { POSTGRES_DEFAULTS } from "../../adapters/postgres/src/options.ts";
+import { REDIS_DEFAULTS } from "../../adapters/redis/src/options.ts";
+import { SQLITE_STORE_DEFAULTS } from "../../adapters/sqlite/src/store.ts";
+import { STATIC_DEFAULTS } from "../../adapters/static/src/options.ts";
 import { type Adapter, settingsPage, withOptions } from "../../scripts/lib/settings-page.ts";
 import { type SettingsObject, SettingsReader } from "../../scripts/lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "../../scripts/lib/source-project.ts";
@@ -185,7 +187,7 @@ describe("the defaults in docstrings", () => {
 function differences({ name, settings, objects }: SettingsObject, values: object): string[] {
   const own = settings.flatMap((setting) => {
     const value: unknown = Reflect.get(values, setting.name);
-    if (setting.aliasOf !== undefined || !["number", "string", "boolean"].includes(typeof value)) return [];
+    if (!["number", "string", "boolean"].includes(typeof value)) return [];
     const documented = valueIn(setting.default ?? "");
     return documented === String(value) ? [] : [`${name}.${setting.name}: ${value} is documented as ${documented}`];
   });

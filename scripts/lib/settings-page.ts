@@ -31,8 +31,7 @@ Names that end in \`Ms\` are durations in milliseconds. If a value is not allowe
 \`INVALID_SETTING\`, and an adapter throws \`INVALID_OPTION\`. The message names the setting.
 `;
 
-const NAMES = `In all adapters, \`url\` is the address of the servers and \`timeoutMs\` the timeout for a response. The other
-names still work. An option that is given under both names throws \`INVALID_OPTION\`.`;
+const NAMES = "In all adapters, `url` is the address of the servers and `timeoutMs` the timeout for a response.";
 
 /** The reference of the cluster's settings, as a page of Markdown for the site and for a viewer of the repository. */
 export function settingsPage(settings: SettingsObject, adapters: readonly Adapter[]): string {
@@ -83,12 +82,9 @@ function adaptersSection(adapters: readonly Adapter[]): string {
       const anchor = factories.length === 1 ? "options" : ANCHORS[kindOf(factory)];
       return `[${code(factory.name)}](../../${readme}#${anchor})`;
     });
-    const aliases = factories
-      .flatMap(({ options }) => options.flatMap(({ settings }) => settings))
-      .flatMap(({ name, aliasOf }) => (aliasOf === undefined ? [] : `${code(name)} for ${code(aliasOf)}`));
-    return `| ${code(name)} | ${links.join(", ")} | ${[...new Set(aliases)].join(", ")} |`;
+    return `| ${code(name)} | ${links.join(", ")} |`;
   });
-  return ["## Adapters", "", NAMES, "", "| package | options of | other names |", "|---|---|---|", ...rows].join("\n");
+  return ["## Adapters", "", NAMES, "", "| package | options of |", "|---|---|", ...rows].join("\n");
 }
 
 /** @param earlier a factory of the same page. Options that it has too are named, and get no second row */
@@ -96,7 +92,7 @@ function optionTables({ name, options }: FunctionOptions, earlier: FunctionOptio
   const owner = ` of \`${name}\``;
   const known = earlier?.options.flatMap(({ settings }) => settings) ?? [];
   const parts = options.flatMap((each) => {
-    const settings = each.settings.filter(({ aliasOf, name }) => aliasOf === undefined && !FOR_TESTS.includes(name));
+    const settings = each.settings.filter(({ name }) => !FOR_TESTS.includes(name));
     const shared = settings.filter((setting) => known.some((other) => isDeepStrictEqual(setting, other)));
     const own = settings.filter((setting) => !shared.includes(setting));
     const objects = each.objects.filter((object) => !shared.some((setting) => setting.name === object.name));

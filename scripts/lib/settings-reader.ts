@@ -20,8 +20,6 @@ export interface Setting {
   readonly text: string;
   /** What that sentence says; undefined without one. */
   readonly default: string | undefined;
-  /** The current name, if the docstring is ``Older name of `name`.`` or ``Another name of `name`.`` */
-  readonly aliasOf?: string;
 }
 
 /** An object of settings. */
@@ -143,12 +141,11 @@ export class SettingsReader implements Disposable {
     const [text, fallback] = splitDefault(inOneLine(property.getDocumentationComment(this.#checker)));
     const where = `${owner}.${property.name}`;
     if (text === "") this.problems.push(`${where} has no docstring.`);
-    const [, aliasOf] = /^(?:Older|Another) name of `(\w+)`\.$/.exec(text) ?? [];
-    if (!isRequired && fallback === undefined && aliasOf === undefined) {
+    if (!isRequired && fallback === undefined) {
       this.problems.push(`${where}: end its docstring with "Default …." or "Default: none."`);
     }
     const type = this.#typeText(property);
-    return { name: property.name, type, isRequired, text, default: fallback, ...(aliasOf && { aliasOf }) };
+    return { name: property.name, type, isRequired, text, default: fallback };
   }
 
   /** As written: the compiler would spell out types of Node.js, and sort alternatives in an order of its own. */

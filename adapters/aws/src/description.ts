@@ -4,7 +4,7 @@ import { cloudMapDiscovery } from "./cloud-map.js";
 import { ec2Discovery } from "./ec2.js";
 import { ecsDiscovery } from "./ecs.js";
 
-const TYPES = { port: "number", defaultPort: "number", client: "object" } as const;
+const TYPES = { port: "number", client: "object" } as const;
 
 /** These URLs name no server, so what follows `//` begins the path. */
 function pathOf({ scheme, servers, path }: AdapterUrl): string {
@@ -46,7 +46,7 @@ export const cloudMapAdapter: AdapterDescription = {
   schemes: ["cloudmap"],
   examples: ["cloudmap:shop.local/orders?region=eu-west-1"],
   whenEmpty: "Cloud Map responded, and has no instance of this service in this namespace.",
-  optionTypes: { ...TYPES, service: "repeatable" },
+  optionTypes: { ...TYPES, service: "repeatable", defaultPort: "number" },
   discovery(url) {
     const [namespace = "", service = ""] = pathOf(url).split(/\/(.*)/s);
     const options = withParts({ namespace, service: service ? service.split(",") : undefined }, url.options);

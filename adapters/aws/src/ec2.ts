@@ -13,7 +13,7 @@ import { EC2 } from "./sdk.js";
  */
 export function ec2Discovery(given: Ec2DiscoveryOptions): DefinedDiscovery {
   const options = readAwsOptions("ec2Discovery", given, EC2_RULES);
-  const port = options.port ?? options.defaultPort ?? NODE_PORT;
+  const port = options.port ?? NODE_PORT;
   const [tags, others] = [Object.entries(options.tags ?? {}), Object.entries(options.filters ?? {})];
   requireOption("ec2Discovery", "tags", tags.length + others.length > 0, "given, unless there are filters");
   const filters = Object.fromEntries([...tags.map(([key, values]) => [`tag:${key}`, values]), ...others]);

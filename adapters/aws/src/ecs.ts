@@ -43,7 +43,7 @@ class EcsTasks implements Source {
   }
 
   async find(call: Call): Promise<Found> {
-    const port = this.#options.port ?? this.#options.defaultPort ?? NODE_PORT;
+    const port = this.#options.port ?? NODE_PORT;
     const cluster = this.#options.cluster ?? (await this.#ownTask("cluster", call)).Cluster;
     const { arns, requests, unknown } = await this.#list(cluster, call);
     // ListTasks drops a task when it is told to stop, but it can run for minutes after that.
@@ -73,7 +73,7 @@ class EcsTasks implements Source {
   }
 
   describeQuery(): string {
-    const { cluster = this.#own?.Cluster, defaultPort = NODE_PORT, port = defaultPort, service } = this.#options;
+    const { cluster = this.#own?.Cluster, port = NODE_PORT, service } = this.#options;
     const { family = service ? undefined : this.#own?.Family } = this.#options;
     const owners = [
       ...listOf(service).map((name) => `the service ${name}`),

@@ -7,12 +7,11 @@ export { cloudMapDiscovery } from "./cloud-map.js";
 export { cloudMapAdapter, ec2Adapter, ecsAdapter } from "./description.js";
 export { ec2Discovery } from "./ec2.js";
 export { ecsDiscovery } from "./ecs.js";
-export {
-  AWS_DEFAULTS,
-  type AwsClient,
-  type AwsCredentials,
-  type AwsOptions,
-  type CloudMapDiscoveryOptions,
-  type Ec2DiscoveryOptions,
-  type EcsDiscoveryOptions,
+export type {
+  AwsClient,
+  AwsCredentials,
+  AwsOptions,
+  CloudMapDiscoveryOptions,
+  Ec2DiscoveryOptions,
+  EcsDiscoveryOptions,
 } from "./options.js";

@@ -74,8 +74,6 @@ export interface EcsDiscoveryOptions extends AwsOptions {
   readonly family?: string | readonly string[] | undefined;
   /** The container port on which the nodes listen. Default 7337. */
   readonly port?: number | undefined;
-  /** Another name for `port`, which other adapters use. If both are set, `port` wins. Default 7337. */
-  readonly defaultPort?: number | undefined;
   /**
    * Your own `EC2Client`, which finds the addresses of tasks in the network modes bridge and host. Set it only together
    * with `client`. Default: none.
@@ -97,8 +95,6 @@ export interface Ec2DiscoveryOptions extends AwsOptions {
   readonly filters?: Readonly<Record<string, string | readonly string[]>> | undefined;
   /** The port on which the nodes listen. Default 7337. */
   readonly port?: number | undefined;
-  /** Another name for `port`, which other adapters use. If both are set, `port` wins. Default 7337. */
-  readonly defaultPort?: number | undefined;
 }
 
 /** Options of `cloudMapDiscovery`. */
@@ -143,7 +139,6 @@ const SHARED = {
   credentials: tlsRule("an object with accessKeyId and secretAccessKey, or a function that returns one"),
   client: CLIENT,
   port: optionRule.port,
-  defaultPort: optionRule.port,
   pollMs: millisecondsRule(10),
   timeoutMs: millisecondsRule(1),
 };
@@ -174,6 +169,7 @@ export const EC2_RULES: OptionRules<Ec2DiscoveryOptions> = {
 export const CLOUD_MAP_RULES: OptionRules<CloudMapDiscoveryOptions> = {
   ...SHARED,
   namespace: { ...optionRule.text, isRequired: true },
+  defaultPort: optionRule.port,
   service: { ...NAMES, isRequired: true },
 };
 

@@ -40,7 +40,7 @@ describe("ecsDiscovery", () => {
       { id: "c", family: "job", address: "10.0.0.3" },
       { id: "d", service: "other", address: "10.0.0.4" },
     );
-    const discovery = ecs({ service: ["blue", "green"], family: "job", defaultPort: 9 });
+    const discovery = ecs({ service: ["blue", "green"], family: "job", port: 9 });
     expect(await listed(discovery)).toEqual(["10.0.0.1:9", "10.0.0.3:9", "[fd00::2]:9"]);
   });
 

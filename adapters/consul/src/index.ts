@@ -8,12 +8,5 @@ export { type ConsulBackendOptions, consulBackend } from "./factories/backend.js
 export { consulAdapter } from "./factories/description.js";
 export { consulDiscovery } from "./factories/discovery.js";
 export { consulLease } from "./lease.js";
-export type { ConsulClient } from "./options.js";
-export {
-  CONSUL_DEFAULTS,
-  CONSUL_LEASE_DEFAULTS,
-  type ConsulDiscoveryOptions,
-  type ConsulLeaseOptions,
-  type ConsulTlsOptions,
-} from "./options.js";
+export type { ConsulClient, ConsulDiscoveryOptions, ConsulLeaseOptions, ConsulTlsOptions } from "./options.js";
 export type { WithServers } from "./servers.js";

@@ -21,7 +21,7 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
 export function consulLease(options: ConsulLeaseOptions): DefinedLease;
 export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLease {
   const checked = checkLeaseOptions(options);
-  const { service, prefix, ttlMs, timeoutMs, tokens, clock = systemClock, random } = checked;
+  const { service, prefix, ttlMs, timeoutMs, clock = systemClock, random } = checked;
   const name = `consul(${service})`;
   const open = openClient(checked);
   const calls = new ConsulCalls(name, open, checked);
@@ -34,15 +34,6 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
   const transact = transactionsIn(folder, calls, checked);
   const entryOf = async (Key: string, signal: AbortSignal) =>
     (await transact("the query of a key", [{ Verb: "get", Key }], signal))?.[0];
-  let lastCount = 0;
-
-  /** Whether tokens are 1, 2, 3. In `auto`, they are until the counter has flags, or a restore has lowered it. */
-  const isCounting = async (signal: AbortSignal) => {
-    if (tokens !== "auto") return tokens === "count";
-    const seen = lastCount;
-    const counter = await entryOf(folder, signal);
-    return counter !== undefined && !counter.Flags && Number(counter.LockIndex) >= seen;
-  };
 
   const take = async (key: string, { isAdvisory, owner, signal, started }: TakeRequest<string>) => {
     const Value = Buffer.from(owner).toString("base64");
@@ -52,6 +43,7 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
     started(Session);
     const locks = (Flags: number): Operation[] => [
       // Count acquisitions by locking the folder's key, because Consul forgets the count of a deleted key.
+      // Only for nodes of 3a93563f: that key gets `Flags`, because they count their tokens while it has none.
       { Verb: "lock", Key: folder, Session, Flags },
       { Verb: "unlock", Key: folder, Session, Flags },
       ...(held?.Session ? [{ Verb: "unlock", Key: keyOf(key), Session: held.Session } as const] : []),
@@ -59,14 +51,13 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
     ];
     const Key = recordOf(key);
     for (let stored = await entryOf(Key, signal); ; ) {
-      const counts = !stored && (await isCounting(signal));
       const timeMs = wallTime(clock);
-      const token = counts ? 0 : nextToken(timeMs, stored?.Flags);
+      const token = nextToken(timeMs, stored?.Flags);
       const Index = stored?.ModifyIndex ?? 0;
-      const record: Operation = token ? { Verb: "cas", Key, Index, Flags: token } : { Verb: "check-not-exists", Key };
+      const record: Operation = { Verb: "cas", Key, Index, Flags: token };
       const written = await transact("the lock", [...locks(token), record], signal);
+      // The last token of a key without a record can be any number up to this count.
       const count = Number(written?.[0]?.LockIndex ?? 0);
-      lastCount = Math.max(lastCount, count);
       if (written) return { token: Math.max(token, count), timeMs, handle: Session };
       // Try again only if the record of the last token has changed. Other keys share that record.
       stored = await entryOf(Key, signal);

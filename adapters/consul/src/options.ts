@@ -183,12 +183,6 @@ export interface ConsulLeaseOptions
   readonly ttlMs?: number;
   /** Timeout for a request. An acquisition or renewal gets at most a quarter of `ttlMs`. Default 3,000. */
   readonly timeoutMs?: number;
-  /**
-   * How fencing tokens are chosen. With `time`, they follow the calendar, so they still grow after Consul was restored
-   * from a backup. With `count`, they are 1, 2, 3, until a node with `time` has had the key. `auto` uses `time`, unless
-   * the service has counted its tokens so far. Default `auto`.
-   */
-  readonly tokens?: "auto" | "count" | "time";
 }
 
 /** What discoveries and leases need to connect. */
@@ -217,7 +211,6 @@ export const CONSUL_LEASE_DEFAULTS = Object.freeze({
   prefix: "rollcall",
   ttlMs: 15_000,
   timeoutMs: CONSUL_DEFAULTS.timeoutMs,
-  tokens: "auto",
 });
 
 type Defaulted = keyof typeof CONSUL_DEFAULTS;
@@ -298,7 +291,7 @@ export function checkOptions(options: WithServers<ConsulDiscoveryOptions>): Chec
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was */
 export function checkLeaseOptions(
   options: WithServers<ConsulLeaseOptions>,
-): CheckedOptions & Required<Pick<ConsulLeaseOptions, "prefix" | "tokens">> {
+): CheckedOptions & Required<Pick<ConsulLeaseOptions, "prefix">> {
   const owner = "consulLease";
   const { service, url, token, tls, client, namespace, partition, timeoutMs, clock, random } = RULES;
   const rules: OptionRules<ConsulLeaseOptions> = {
@@ -318,7 +311,6 @@ export function checkLeaseOptions(
     },
     // Consul allows no longer lock delay.
     ttlMs: millisecondsRule(10_000, 60_000),
-    tokens: optionRule.oneOf("auto", "time", "count"),
   };
   const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);

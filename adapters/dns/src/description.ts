@@ -17,16 +17,14 @@ export const dnsAdapter: AdapterDescription = {
   whenEmpty: "The server responded, and the name does not exist or has no records of this kind.",
   optionTypes: {
     url: "list",
-    servers: "list",
     searchDomains: "list",
     port: "number",
-    defaultPort: "number",
     ndots: "number",
     preferTcp: "boolean",
   },
   discovery: (url) => createDiscovery(optionsOf(url)),
   source(url) {
-    const { url: given, servers, name } = optionsOf(url);
-    return { server: given ?? servers ?? "(of the system)", name };
+    const { url: given, name } = optionsOf(url);
+    return { server: given ?? "(of the system)", name };
   },
 };

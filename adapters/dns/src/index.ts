@@ -8,7 +8,7 @@ import { createDiscovery } from "./discovery.js";
 import type { DnsDiscoveryOptions } from "./options.js";
 
 export { dnsAdapter } from "./description.js";
-export { DNS_DEFAULTS, type DnsDiscoveryOptions } from "./options.js";
+export type { DnsDiscoveryOptions } from "./options.js";
 
 /**
  * Lists what the DNS has: with `{ name }` the SRV records, whose priority, weight and target are in the metadata; with

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
-import { type Endpoint, type OptionRules, optionRule, parseEndpoint, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, millisecondsRule, readAliasedOptions } from "@rollcall/core/adapter";
+import { type Endpoint, type OptionRules, optionRule, parseEndpoint, readOptions, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES, type AdapterOptions, millisecondsRule } from "@rollcall/core/adapter";
 import { DNS_PORT } from "./net/resolv-conf.js";
 import type { Family } from "./resolve/address-book.js";
 import { isDomainName } from "./wire/names.js";
@@ -18,8 +18,6 @@ export interface DnsDiscoveryOptions extends AdapterOptions {
    * records. Default: none, so the adapter reads SRV records.
    */
   readonly port?: number;
-  /** Another name of `port`. */
-  readonly defaultPort?: number;
   /**
    * Addresses to list: `A` (IPv4), `AAAA` (IPv6), or `both`, also for the targets of SRV records. With `both`, a node
    * that has one of each is listed twice, which does no harm. Default `both`.
@@ -31,8 +29,6 @@ export interface DnsDiscoveryOptions extends AdapterOptions {
    * `resolvConf`. Default: the servers in `resolvConf`.
    */
   readonly url?: string | readonly string[];
-  /** Older name of `url`. */
-  readonly servers?: readonly string[];
   /**
    * Domains that the adapter appends to the name, so that a short name such as `orders` is enough. Default: the domains
    * in `resolvConf`, or none if `url` is set.
@@ -94,18 +90,17 @@ type Defaulted = Exclude<keyof typeof DNS_DEFAULTS, "type" | "resolvConf">;
 
 /** Options with the defaults filled in. */
 export interface CheckedOptions
-  extends Omit<DnsDiscoveryOptions, Defaulted | keyof typeof ALIASES | "url" | "type">,
+  extends Omit<DnsDiscoveryOptions, Defaulted | "url" | "type">,
     Readonly<Record<Defaulted, number>> {
   readonly servers?: readonly Endpoint[];
   readonly families: readonly Family[];
   readonly resolvConf: string;
 }
 
-const ALIASES = { servers: "url", defaultPort: "port" } as const;
 const FAMILIES = Object.freeze({ A: ["A"], AAAA: ["AAAA"], both: ["A", "AAAA"] } as const);
 const DURATION = millisecondsRule(Number.MIN_VALUE);
 
-const RULES: OptionRules<Omit<DnsDiscoveryOptions, keyof typeof ALIASES>> = {
+const RULES: OptionRules<DnsDiscoveryOptions> = {
   name: {
     what: "a name in the DNS (addresses are for @rollcall/static)",
     holds: (name) => isDomainName(name) && isIP(name) === 0,
@@ -134,7 +129,7 @@ const RULES: OptionRules<Omit<DnsDiscoveryOptions, keyof typeof ALIASES>> = {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
 export function checkOptions(options: DnsDiscoveryOptions): CheckedOptions {
-  const { type, url, ...others } = readAliasedOptions("dnsDiscovery", options, RULES, DNS_DEFAULTS, ALIASES);
+  const { type, url, ...others } = readOptions("dnsDiscovery", options, RULES, DNS_DEFAULTS);
   const { minPollMs, maxPollMs } = others;
   requireOption("dnsDiscovery", "minPollMs", minPollMs <= maxPollMs, `at most maxPollMs (${maxPollMs})`);
   return {

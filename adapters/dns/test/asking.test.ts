@@ -6,7 +6,7 @@ import { World } from "./support/world.js";
 
 const NAME = "orders.example";
 const [ONE, TWO, THREE] = ["10.0.0.1:53", "10.0.0.2:53", "10.0.0.3:53"] as const;
-const options = { name: NAME, port: 7337, type: "A", servers: [ONE, TWO] } as const;
+const options = { name: NAME, port: 7337, type: "A", url: [ONE, TWO] } as const;
 const good = { answers: [a(NAME, "10.1.0.1")] };
 const other = { answers: [a(NAME, "10.6.6.6")] };
 const refused = { error: Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" }) };
@@ -47,7 +47,7 @@ describe("networks that drop EDNS", () => {
 
   it("a query goes without EDNS after the first time-out", async () => {
     const world = new World(dropping);
-    expect(await world.places({ ...options, servers: [ONE] })).toEqual(["10.1.0.1:7337"]);
+    expect(await world.places({ ...options, url: [ONE] })).toEqual(["10.1.0.1:7337"]);
     expect(world.servers.log.map(({ at, udpBytes }) => [at, udpBytes])).toEqual([
       [0, 1232],
       [500, undefined],
@@ -57,14 +57,14 @@ describe("networks that drop EDNS", () => {
   it("the time-out for EDNS is paid once in a lookup", async () => {
     const world = new World((query) => dropping(query) && (query.name === NAME ? good : { rcode: NXDOMAIN }));
     const searchDomains = ["a.example", "b.example", "c.example"];
-    expect(await world.places({ ...options, servers: [ONE], ndots: 5, searchDomains })).toEqual(["10.1.0.1:7337"]);
+    expect(await world.places({ ...options, url: [ONE], ndots: 5, searchDomains })).toEqual(["10.1.0.1:7337"]);
     expect(world.clock.now()).toBeLessThan(600);
   });
 
   it("the loss of EDNS queries is detected with several servers, too", async () => {
     const world = new World(dropping);
     for (const server of [TWO, THREE]) world.servers.serve(server, dropping);
-    expect(await world.places({ ...options, servers: [ONE, TWO, THREE] })).toEqual(["10.1.0.1:7337"]);
+    expect(await world.places({ ...options, url: [ONE, TWO, THREE] })).toEqual(["10.1.0.1:7337"]);
   });
 });
 
@@ -118,7 +118,7 @@ describe("replies", () => {
     const world = new World(() => ({ answers: [a("other.example", "10.6.6.6")] }));
     world.servers.serve(TWO, () => good);
     expect(await world.places(options)).toEqual(["10.1.0.1:7337"]);
-    const error = await failing(world, { servers: [ONE] });
+    const error = await failing(world, { url: [ONE] });
     expect(error).toMatchObject({ code: "INVALID_RESPONSE", message: expect.stringContaining("other.example") });
   });
 });
@@ -137,7 +137,7 @@ describe("truncated answers", () => {
       const world = new World((query) =>
         query.way === "tcp" ? three : { bytes: respond(query, three).subarray(0, length) },
       );
-      const asked = world.places({ ...options, servers: [ONE], timeoutMs: 100 });
+      const asked = world.places({ ...options, url: [ONE], timeoutMs: 100 });
       // Cut within the question, the message is no reply to the query, so it is ignored.
       if (length < 12 + NAME.length + 6) await expect(asked).rejects.toMatchObject({ code: "TIMED_OUT" });
       else expect(await asked, `${length} of ${whole} bytes`).toHaveLength(3);
@@ -155,7 +155,7 @@ describe("truncated answers", () => {
   });
 
   it("an answer that is truncated even by TCP is a failure", async () => {
-    const error = await failing(new World(() => ({ ...other, isTruncated: true })), { servers: [ONE] });
+    const error = await failing(new World(() => ({ ...other, isTruncated: true })), { url: [ONE] });
     expect(error).toMatchObject({ code: "INVALID_RESPONSE", message: expect.stringContaining(ONE) });
   });
 
@@ -168,7 +168,7 @@ describe("truncated answers", () => {
 
   it("a lookup does not hang if a server never answers by TCP", async () => {
     const world = new World(({ way }) => (way === "udp" ? { ...other, isTruncated: true } : undefined));
-    expect(await failing(world, { servers: [ONE] })).toMatchObject({ code: "TIMED_OUT" });
+    expect(await failing(world, { url: [ONE] })).toMatchObject({ code: "TIMED_OUT" });
     expect(world.clock.now()).toBe(3000);
     world.servers.serve(TWO, () => good);
     expect(await world.places(options)).toEqual(["10.1.0.1:7337"]);
@@ -194,7 +194,7 @@ describe("silent servers", () => {
 
   it("a silent server is queried again at growing intervals", async () => {
     const world = new World();
-    await failing(world, { servers: [ONE], timeoutMs: 5000 });
+    await failing(world, { url: [ONE], timeoutMs: 5000 });
     expect(world.servers.log.map(({ at }) => at)).toEqual([0, 500, 1500, 3500]);
   });
 
@@ -258,21 +258,21 @@ describe("failing servers", () => {
 
   it("an error without the question is accepted", async () => {
     const world = new World(() => ({ rcode: SERVFAIL, questions: [] }));
-    expect(await failing(world, { servers: [ONE] })).toMatchObject({ code: "UNAVAILABLE" });
+    expect(await failing(world, { url: [ONE] })).toMatchObject({ code: "UNAVAILABLE" });
   });
 
   it("different errors of the servers have the code UNAVAILABLE", async () => {
     const world = new World(() => ({ rcode: SERVFAIL }));
     world.servers.serve(TWO, () => ({ rcode: REFUSED }));
     world.servers.serve(THREE, () => ({ rcode: 9 }));
-    const error = await failing(world, { servers: [ONE, TWO, THREE] });
+    const error = await failing(world, { url: [ONE, TWO, THREE] });
     expect(error.code).toBe("UNAVAILABLE");
     expect(error.message).toMatch(/SERVFAIL.*REFUSED.*code 9/);
   });
 
   it("an answer with records of a name that does not exist is a failure", async () => {
     const world = new World(() => ({ ...good, rcode: NXDOMAIN }));
-    expect(await failing(world, { servers: [ONE] })).toMatchObject({ code: "INVALID_RESPONSE" });
+    expect(await failing(world, { url: [ONE] })).toMatchObject({ code: "INVALID_RESPONSE" });
   });
 
   it("a referral to other servers is a failure, not an empty listing", async () => {
@@ -280,7 +280,7 @@ describe("failing servers", () => {
       isAuthoritative: false,
       authorities: [{ type: "NS", name: "example", ttl: 60, data: "ns.example" }],
     }));
-    const error = await failing(world, { servers: [ONE] });
+    const error = await failing(world, { url: [ONE] });
     expect(error).toMatchObject({
       code: "INVALID_RESPONSE",
       message: expect.stringContaining("refers to other servers"),

@@ -56,7 +56,7 @@ vitest.describe.each([false, true])("preferTcp %s", (preferTcp) => {
           !("data" in record) || (record.data as { target?: string }).target !== target(instance);
         zone.services.splice(0, zone.services.length, ...zone.services.filter(isOther));
       };
-      const options = { name, servers: [server.address], preferTcp, ...POLLING };
+      const options = { name, url: [server.address], preferTcp, ...POLLING };
       return {
         create: (pass) => dnsDiscovery(pass(options)),
         createUnknown: (pass) => dnsDiscovery(pass({ ...options, name: "_unknown._tcp.orders.example" })),

@@ -67,7 +67,7 @@ describe("the search follows glibc", () => {
   ])("the last response of two servers decides: %j and %j lead to %s", async (first, second, winner) => {
     const world = new World(except(STAGING, first));
     world.servers.serve(SERVERS[1], except(STAGING, second));
-    expect(await world.places({ ...options, servers: SERVERS.slice(0, 2) })).toEqual(placesOf(winner));
+    expect(await world.places({ ...options, url: SERVERS.slice(0, 2) })).toEqual(placesOf(winner));
   });
 
   it("an alias without addresses ends the search, unless its target does not exist", async () => {
@@ -106,7 +106,7 @@ describe("the choice of the name server follows glibc", () => {
         const world = new World();
         for (const server of SERVERS)
           world.servers.serve(server, server === bad ? () => deed : except(STAGING, { rcode: NXDOMAIN }));
-        expect(await world.places({ ...options, servers: SERVERS })).toEqual(placesOf(CORP));
+        expect(await world.places({ ...options, url: SERVERS })).toEqual(placesOf(CORP));
         expect(world.problems).toEqual([]);
       }
     },
@@ -115,12 +115,12 @@ describe("the choice of the name server follows glibc", () => {
   it("a slow server wins over a later one that does not know the name", async () => {
     const world = new World(except(STAGING, { ...records(STAGING), afterMs: 1_400 }));
     world.servers.serve(SERVERS[1], except(STAGING, { rcode: NXDOMAIN }));
-    expect(await world.places({ ...options, servers: SERVERS })).toEqual(placesOf(STAGING));
+    expect(await world.places({ ...options, url: SERVERS })).toEqual(placesOf(STAGING));
   });
 
   it("a server that fails for one name is still the first for the next name", async () => {
     const world = new World(except(STAGING, FAULTS.REFUSED));
     world.servers.serve(SERVERS[1], () => ({ rcode: NXDOMAIN }));
-    expect(await world.places({ ...options, servers: SERVERS })).toEqual(placesOf(CORP));
+    expect(await world.places({ ...options, url: SERVERS })).toEqual(placesOf(CORP));
   });
 });

@@ -13,11 +13,11 @@ describe("options", () => {
     ["port", "7337"],
     ["type", "SRV"],
     ["type", "toString"],
-    ["servers", []],
+    ["url", []],
     ["url", "ns.example"],
-    ["servers", ["ns.example"]],
-    ["servers", ["10.0.0.53:0"]],
-    ["servers", [53]],
+    ["url", ["ns.example"]],
+    ["url", ["10.0.0.53:0"]],
+    ["url", [53]],
     ["searchDomains", "example"],
     ["searchDomains", [""]],
     ["ndots", -1],
@@ -48,16 +48,16 @@ describe("options", () => {
   it("the options determine the name of the discovery: the queried name, and the port for addresses", () => {
     expect(dnsDiscovery({ name: "_rollcall._tcp.orders.example" }).name).toBe("dns(_rollcall._tcp.orders.example)");
     expect(dnsDiscovery({ name: "orders.example", port: 7337 }).name).toBe("dns(orders.example:7337)");
-    expect(dnsDiscovery({ name: "orders.example", defaultPort: 7337 }).name).toBe("dns(orders.example:7337)");
+    expect(dnsDiscovery({ name: "orders.example", port: 7337 }).name).toBe("dns(orders.example:7337)");
   });
 
   it("frozen options are accepted, and the discovery cannot announce", () => {
-    const discovery = dnsDiscovery(Object.freeze({ name: "orders.example", servers: Object.freeze(["[::1]:53"]) }));
+    const discovery = dnsDiscovery(Object.freeze({ name: "orders.example", url: Object.freeze(["[::1]:53"]) }));
     expect(canAnnounce(discovery)).toBe(false);
   });
 });
 
-it.each([{ url: "10.0.0.53" }, { url: ["dns://10.0.0.53:53"] }, { servers: ["10.0.0.53"] }])(
+it.each([{ url: "10.0.0.53" }, { url: ["dns://10.0.0.53:53"] }, { url: ["10.0.0.53"] }])(
   "the options %o name the same server",
   (option) => {
     expect(checkOptions({ name: "orders.example", ...option }).servers).toEqual([{ host: "10.0.0.53", port: 53 }]);

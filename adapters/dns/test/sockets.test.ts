@@ -18,7 +18,7 @@ async function serving(behaviour: Behaviour): Promise<NameServer> {
 
 function lookup(servers: readonly NameServer[], more: Partial<DnsDiscoveryOptions> = {}) {
   const addresses = servers.map(({ address }) => address);
-  return dnsDiscovery({ name: NAME, port: 7337, type: "A", servers: addresses, ...more }).lookup();
+  return dnsDiscovery({ name: NAME, port: 7337, type: "A", url: addresses, ...more }).lookup();
 }
 
 const found = [{ host: "10.1.0.1", port: 7337 }];
@@ -93,7 +93,7 @@ describe("on real sockets", () => {
       ways.push(way);
       return way === "udp" ? { isTruncated: true } : all;
     });
-    const options = { name: NAME, servers: [server.address] };
+    const options = { name: NAME, url: [server.address] };
     expect(await dnsDiscovery(options).lookup()).toHaveLength(300);
     expect(await dnsDiscovery({ ...options, preferTcp: true }).lookup()).toHaveLength(300);
     expect(ways).toEqual(["udp", "tcp", "tcp"]);
@@ -127,7 +127,7 @@ describe("on real sockets", () => {
     await new Promise<void>((listening) => tcp.listen(0, "127.0.0.1", listening));
     onTestFinished(() => void tcp.close());
     const { port } = tcp.address() as { port: number };
-    const options = { name: NAME, port: 7337, type: "A", servers: [`127.0.0.1:${port}`], preferTcp: true } as const;
+    const options = { name: NAME, port: 7337, type: "A", url: [`127.0.0.1:${port}`], preferTcp: true } as const;
     expect(await dnsDiscovery(options).lookup()).toEqual(found);
   });
 
@@ -138,7 +138,7 @@ describe("on real sockets", () => {
     await new Promise<void>((listening) => tcp.listen(0, "127.0.0.1", listening));
     onTestFinished(() => void tcp.close());
     const { port } = tcp.address() as { port: number };
-    const options = { name: NAME, port: 7337, type: "A", servers: [`127.0.0.1:${port}`], preferTcp: true } as const;
+    const options = { name: NAME, port: 7337, type: "A", url: [`127.0.0.1:${port}`], preferTcp: true } as const;
     const error = {
       code: "UNAVAILABLE",
       message: expect.stringMatching(new RegExp(`${port} .*closed the connection`)),
@@ -160,7 +160,7 @@ describe("on real sockets", () => {
     for (const preferTcp of [false, true]) {
       const silent = { name: "silent.example", preferTcp, timeoutMs: 50, retransmitMs: 5 };
       await lookup([server, server], silent).catch(() => {});
-      const discovery = dnsDiscovery({ ...silent, servers: [server.address], timeoutMs: 3000 });
+      const discovery = dnsDiscovery({ ...silent, url: [server.address], timeoutMs: 3000 });
       const abort = new AbortController();
       const aborted = discovery.lookup({ signal: abort.signal });
       aborted.catch(() => {});

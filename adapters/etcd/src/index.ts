@@ -21,10 +21,8 @@ export { type EtcdBackendOptions, etcdBackend } from "./backend.js";
 export { etcdAdapter } from "./description.js";
 export { etcdDiscovery } from "./discovery.js";
 export { etcdLease } from "./lease.js";
-export {
-  ETCD_DEFAULTS,
-  ETCD_LEASE_DEFAULTS,
-  type EtcdDiscoveryOptions,
-  type EtcdLeaseOptions,
-  type EtcdTls,
+export type {
+  EtcdDiscoveryOptions,
+  EtcdLeaseOptions,
+  EtcdTls,
 } from "./options.js";

@@ -21,26 +21,16 @@ const NEVER = Number.MAX_SAFE_INTEGER;
  */
 export function etcdLease(options: EtcdLeaseOptions): DefinedLease {
   const checked = checkLeaseOptions(options);
-  const { service, folder, ttlMs, tokens, clock = systemClock, random } = checked;
+  const { service, folder, ttlMs, clock = systemClock, random } = checked;
   const name = `etcd(${service})`;
   const keyOf = (key: string) => folder + encodeURIComponent(key);
   // Keys share 256 records of the last token, because a record outlives its key.
   const recordOf = (key: string) => `${folder}tokens/${createHash("sha256").update(key).digest("hex").slice(0, 2)}`;
   const connection = new SharedConnection(name, checked);
-  let lastCount = 0;
-
-  /** Whether tokens are 1, 2, 3. In `auto`, they are until the counter has a value, or a restore has lowered it. */
-  const isCounting = async (etcd: EtcdApi) => {
-    if (tokens !== "auto") return tokens === "count";
-    const seen = lastCount;
-    const counter = await etcd.get(folder);
-    return counter?.value === "" && counter.version >= seen;
-  };
 
   const take = async (etcd: EtcdApi, key: string, { owner, signal, started }: TakeRequest<number>) => {
     // A read comes first, so that a server that hangs gets no write.
     let stored = await etcd.get(recordOf(key));
-    const counts = !stored && (await isCounting(etcd));
     signal.throwIfAborted();
     // The client chooses the id, so that it can revoke the lease even if an answer is lost.
     const handle = randomInt(1, LEASE_LIMIT);
@@ -50,12 +40,12 @@ export function etcdLease(options: EtcdLeaseOptions): DefinedLease {
     for (let since = 0; ; ) {
       signal.throwIfAborted();
       const timeMs = wallTime(clock);
-      const token = stored || !counts ? nextToken(timeMs, Number(stored?.value) || 0) : undefined;
-      const record = { key: recordOf(key), since: stored?.since ?? 0, value: token?.toString() };
+      const token = nextToken(timeMs, Number(stored?.value) || 0);
+      const record = { key: recordOf(key), since: stored?.since ?? 0, value: String(token) };
       const claim = { key: keyOf(key), value: owner, lease: handle, since, counter: folder, record };
       const { count, present } = await etcd.claim(claim);
-      lastCount = Math.max(lastCount, count ?? 0);
-      if (count !== undefined) return { token: Math.max(token ?? 0, count), timeMs, handle };
+      // The last token of a key without a record can be any number up to the version of the counter.
+      if (count !== undefined) return { token: Math.max(token, count), timeMs, handle };
       if (present && present.value !== owner) return undefined;
       // The same owner takes the key again, the key has just expired, or the record has changed.
       since = present?.since ?? 0;

@@ -6,16 +6,15 @@ import {
   type InstanceLike,
   type OptionRules,
   optionRule,
+  readOptions,
   requireOption,
   secretTexts,
 } from "@rollcall/core";
 import {
   ADAPTER_RULES,
   type AdapterOptions,
-  aliasedDefaults,
   isText,
   millisecondsRule,
-  readAliasedOptions,
   refuseWithClient,
   type TlsOptions,
   tlsOptions,
@@ -39,8 +38,6 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
    * or in one string with commas between them. The adapter tries them in random order. Default `http://127.0.0.1:2379`.
    */
   readonly url?: string | readonly string[];
-  /** Older name of `url`. */
-  readonly urls?: string | readonly string[];
   /**
    * Domain whose SRV records name the servers, as with `--discovery-srv` of `etcdctl`. The adapter looks up
    * `_etcd-client-ssl._tcp.<domain>`, and if that has no records, `_etcd-client._tcp.<domain>`. It asks again whenever
@@ -100,16 +97,11 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
   readonly progressMs?: number;
   /** Timeout for the response of a server before the next one is tried. Default 2,000. */
   readonly timeoutMs?: number;
-  /** Older name of `timeoutMs`. */
-  readonly requestTimeoutMs?: number;
 }
 
 /** Options of {@link etcdLease}. Durations are milliseconds. */
 export interface EtcdLeaseOptions
-  extends Pick<
-    EtcdDiscoveryOptions,
-    "url" | "urls" | "srv" | "srvName" | "auth" | "tls" | "useNamespace" | "clock" | "random"
-  > {
+  extends Pick<EtcdDiscoveryOptions, "url" | "srv" | "srvName" | "auth" | "tls" | "useNamespace" | "clock" | "random"> {
   /** Name of the service, the same on all nodes of a system, such as `orders-cluster`. Any string without a slash. */
   readonly service: string;
   /**
@@ -129,43 +121,25 @@ export interface EtcdLeaseOptions
    * `ttlMs`. Default 2,000.
    */
   readonly timeoutMs?: number;
-  /** Older name of `timeoutMs`. */
-  readonly requestTimeoutMs?: number;
-  /**
-   * How fencing tokens are chosen. With `time`, they follow the calendar, so they still grow after etcd was restored
-   * from a backup. With `count`, they are 1, 2, 3, until a node with `time` has had the key. `auto` uses `time`, unless
-   * the service has counted its tokens so far. Default `auto`.
-   */
-  readonly tokens?: "auto" | "count" | "time";
 }
 
-const ALIASES = { urls: "url", requestTimeoutMs: "timeoutMs" } as const;
-type Current<Options> = Omit<Options, keyof typeof ALIASES>;
-
 /** What an option is when it is not given; durations in milliseconds. */
-export const ETCD_DEFAULTS = aliasedDefaults(
-  {
-    url: "http://127.0.0.1:2379",
-    prefix: "rollcall",
-    ttlMs: 15_000,
-    keepAliveMs: 10_000,
-    progressMs: 60_000,
-    timeoutMs: 2_000,
-  },
-  ALIASES,
-);
+export const ETCD_DEFAULTS = Object.freeze({
+  url: "http://127.0.0.1:2379",
+  prefix: "rollcall",
+  ttlMs: 15_000,
+  keepAliveMs: 10_000,
+  progressMs: 60_000,
+  timeoutMs: 2_000,
+});
 
 /** The same for leases. */
-export const ETCD_LEASE_DEFAULTS = aliasedDefaults(
-  {
-    url: ETCD_DEFAULTS.url,
-    prefix: ETCD_DEFAULTS.prefix,
-    ttlMs: 15_000,
-    timeoutMs: 2_000,
-    tokens: "auto",
-  },
-  ALIASES,
-);
+export const ETCD_LEASE_DEFAULTS = Object.freeze({
+  url: ETCD_DEFAULTS.url,
+  prefix: ETCD_DEFAULTS.prefix,
+  ttlMs: 15_000,
+  timeoutMs: 2_000,
+});
 
 export interface CheckedOptions extends Omit<EtcdDiscoveryOptions, keyof typeof ETCD_DEFAULTS> {
   /** Without paths. Empty if `srv` or `client` replaces them. */
@@ -182,7 +156,7 @@ export interface CheckedOptions extends Omit<EtcdDiscoveryOptions, keyof typeof 
 
 const OWNER = "etcdDiscovery";
 
-const RULES: OptionRules<Current<EtcdDiscoveryOptions>> = {
+const RULES: OptionRules<EtcdDiscoveryOptions> = {
   service: {
     what: "a string without a slash, such as orders",
     holds: (value) => isText(value) && !value.includes("/"),
@@ -213,20 +187,15 @@ const RULES: OptionRules<Current<EtcdDiscoveryOptions>> = {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
 export function checkOptions(options: EtcdDiscoveryOptions): CheckedOptions {
-  const checked = readAliasedOptions(OWNER, options, RULES, ETCD_DEFAULTS, ALIASES);
+  const checked = readOptions(OWNER, options, RULES, ETCD_DEFAULTS);
   return checkTogether(OWNER, options, checked, "");
 }
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
-export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions & Pick<EtcdLeaseOptions, "tokens"> {
+export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions {
   const owner = "etcdLease";
-  const {
-    keepAliveMs: _,
-    progressMs: __,
-    parse: ___,
-    ...rules
-  } = { ...RULES, ttlMs: millisecondsRule(5_000), tokens: optionRule.oneOf("auto", "time", "count") };
-  const checked = readAliasedOptions(owner, options, rules, ETCD_LEASE_DEFAULTS, ALIASES);
+  const { keepAliveMs: _, progressMs: __, parse: ___, ...rules } = { ...RULES, ttlMs: millisecondsRule(5_000) };
+  const checked = readOptions(owner, options, rules, ETCD_LEASE_DEFAULTS);
   const { keepAliveMs, progressMs } = ETCD_DEFAULTS;
   return checkTogether(owner, options, { keepAliveMs, progressMs, ...checked }, ".leases");
 }
@@ -235,22 +204,21 @@ export function checkLeaseOptions(options: EtcdLeaseOptions): CheckedOptions & P
 function checkTogether(
   owner: string,
   options: EtcdDiscoveryOptions,
-  checked: Current<EtcdDiscoveryOptions & Required<Pick<EtcdDiscoveryOptions, keyof typeof ETCD_DEFAULTS>>>,
+  checked: EtcdDiscoveryOptions & Required<Pick<EtcdDiscoveryOptions, keyof typeof ETCD_DEFAULTS>>,
   suffix: string,
 ): CheckedOptions {
   const { service, prefix, url, ...rest } = checked;
   const { auth, client, srv, srvName, tls, ttlMs } = rest;
-  const urlName = options.urls === undefined ? "url" : "urls";
-  refuseWithClient(owner, options, ["url", "urls", "srv", "auth", "tls"]);
-  requireOption(owner, urlName, srv === undefined || options[urlName] === undefined, "left out with srv");
+  refuseWithClient(owner, options, ["url", "srv", "auth", "tls"]);
+  requireOption(owner, "url", srv === undefined || options.url === undefined, "left out with srv");
   requireOption(owner, "srvName", srv !== undefined || srvName === undefined, "left out without srv");
   const origins = client || srv ? [] : (originsOf(url) as string[]);
   const isSecure = tls === undefined || origins.every((origin) => origin.startsWith("https:"));
-  requireOption(owner, urlName, isSecure, "https URLs, when there is the option tls");
+  requireOption(owner, "url", isSecure, "https URLs, when there is the option tls");
   requireOption(owner, "ttlMs", ttlMs % 1000 === 0, "whole seconds in milliseconds, such as 15000");
   if (typeof auth === "object") checkOptionNames(`${owner}: auth`, auth, ["username", "password"]);
   if (typeof tls === "object") checkTlsNames(`${owner}: tls`, tls);
-  const isDefault = (options.url ?? options.urls ?? srv) === undefined;
+  const isDefault = (options.url ?? srv) === undefined;
   if (client === undefined) warnOfVariables({ auth, isDefault, origins, tls });
   const namespace = namespaceOf(owner, client, rest.useNamespace);
   return {

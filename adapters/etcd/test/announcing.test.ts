@@ -14,7 +14,7 @@ async function begin(more: Partial<EtcdDiscoveryOptions> = {}) {
   const clock = new VirtualClock();
   // Pings would be due before their answers could arrive.
   const options = { clock, random: () => 0.5, keepAliveMs: 86_400_000 };
-  const discovery = etcdDiscovery({ service: "orders", urls: etcd.url, ...options, ...more });
+  const discovery = etcdDiscovery({ service: "orders", url: etcd.url, ...options, ...more });
   const problems: string[] = [];
   const announce = (signal?: AbortSignal) =>
     discovery.announce(SELF, { report: ({ message }) => problems.push(message), ...(signal && { signal }) });

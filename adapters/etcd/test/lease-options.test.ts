@@ -18,7 +18,7 @@ describe("options of etcdLease", () => {
     [{ ttlMs: 4_000 }, /etcdLease: ttlMs must be/],
     [{ ttlMs: 5_500 }, /etcdLease: ttlMs must be whole seconds/],
     [{ progressMs: 1_000 }, /etcdLease has no option progressMs/],
-    [{ urls: "http://a", client: {} }, /etcdLease: urls must be left out with client/],
+    [{ url: "http://a", client: {} }, /etcdLease: url must be left out with client/],
   ])("%j is rejected with the name of the option", (options, message) => {
     expect(() => etcdLease({ service: "orders", ...options } as EtcdLeaseOptions)).toThrow(invalid(message));
   });

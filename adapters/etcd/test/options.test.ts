@@ -20,18 +20,10 @@ describe("options", () => {
     });
   });
 
-  it("urls and requestTimeoutMs mean the same as url and timeoutMs", () => {
-    const checked = checkOptions({ service: "orders", url: ["http://a:1", "http://b:2"], timeoutMs: 7 });
-    expect(checked).toMatchObject({ urls: ["http://a:1", "http://b:2"], timeoutMs: 7 });
-    expect(checkOptions({ service: "orders", urls: ["http://a:1", "http://b:2"], requestTimeoutMs: 7 })).toEqual(
-      checked,
-    );
-  });
-
   it.each([
     [{ uri: "http://10.0.0.7:2379" }, /no option uri;.* Did you mean url\?/],
     [{ auth: { username: "a", password: SECRET, token: SECRET } }, /auth has no option token/],
-    [{ urls: "https://a", tls: { cafile: SECRET } }, /tls has no option cafile/],
+    [{ url: "https://a", tls: { cafile: SECRET } }, /tls has no option cafile/],
   ])("an unknown option is named with a suggestion: %#", (option, said) => {
     const options = { service: "orders", ...option } as unknown as EtcdDiscoveryOptions;
     const error = { code: "INVALID_OPTION", message: expect.stringMatching(said) };
@@ -51,15 +43,14 @@ describe("options", () => {
     ["url", { url: "http://10.0.0.7:2379", tls: {} }],
     ["url", { url: "http://10.0.0.7:2379", srv: "example.com" }],
     ["url", { url: "http://10.0.0.7:2379", client: {} }],
-    ["urls", { url: "http://10.0.0.7:2379", urls: "http://10.0.0.7:2379" }],
-    ["urls", { urls: [] }],
-    ["urls", { urls: "10.0.0.7:2379" }],
-    ["urls", { urls: ["http://10.0.0.7:2379/v3"] }],
-    ["urls", { urls: `http://root:${SECRET}@10.0.0.7:2379` }],
-    ["urls", { urls: 7 }],
-    ["urls", { urls: "http://10.0.0.7:2379", tls: {} }],
-    ["urls", { urls: "http://10.0.0.7:2379", srv: "example.com" }],
-    ["urls", { urls: "http://10.0.0.7:2379", client: {} }],
+    ["url", { url: [] }],
+    ["url", { url: "10.0.0.7:2379" }],
+    ["url", { url: ["http://10.0.0.7:2379/v3"] }],
+    ["url", { url: `http://root:${SECRET}@10.0.0.7:2379` }],
+    ["url", { url: 7 }],
+    ["url", { url: "http://10.0.0.7:2379", tls: {} }],
+    ["url", { url: "http://10.0.0.7:2379", srv: "example.com" }],
+    ["url", { url: "http://10.0.0.7:2379", client: {} }],
     ["srv", { srv: "http://example.com" }],
     ["srv", { srv: "example.com", client: {} }],
     ["srvName", { srvName: "shop" }],
@@ -74,8 +65,8 @@ describe("options", () => {
     ["ttlMs", { ttlMs: 2500 }],
     ["keepAliveMs", { keepAliveMs: 999 }],
     ["progressMs", { progressMs: "60000" }],
-    ["requestTimeoutMs", { requestTimeoutMs: 0 }],
-    ["requestTimeoutMs", { requestTimeoutMs: Number.NaN }],
+    ["timeoutMs", { timeoutMs: 0 }],
+    ["timeoutMs", { timeoutMs: Number.NaN }],
   ])("an invalid option is named, and the error has no secret: %s", (option, given) => {
     const options = { ...(option === "service" ? {} : { service: "orders" }), ...given } as EtcdDiscoveryOptions;
     try {

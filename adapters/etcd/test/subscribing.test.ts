@@ -16,7 +16,7 @@ async function begin(options: Partial<EtcdDiscoveryOptions> = {}) {
   const etcd = await FakeEtcd.start();
   const clock = new VirtualClock();
   // Pings would be due before their answers could arrive.
-  const discovery = etcdDiscovery({ service: "orders", urls: etcd.url, clock, keepAliveMs: 86_400_000, ...options });
+  const discovery = etcdDiscovery({ service: "orders", url: etcd.url, clock, keepAliveMs: 86_400_000, ...options });
   onTestFinished(() => discovery[Symbol.asyncDispose]());
   return { etcd, clock, discovery };
 }
@@ -213,14 +213,14 @@ describe("servers", () => {
     const { etcd } = await begin();
     const urls = ["http://127.0.0.1:1", etcd.url];
     for (const first of [0, 0.999]) {
-      const discovery = etcdDiscovery({ service: "orders", urls, random: () => first });
+      const discovery = etcdDiscovery({ service: "orders", url: urls, random: () => first });
       expect(await discovery.lookup()).toEqual([]);
     }
   });
 
   it("an error names all servers if none is reachable", async () => {
     const urls = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
-    const lookup = etcdDiscovery({ service: "orders", urls }).lookup();
+    const lookup = etcdDiscovery({ service: "orders", url: urls }).lookup();
     await expect(lookup).rejects.toMatchObject({
       code: "UNAVAILABLE",
       message: expect.stringMatching(/127.0.0.1:1 .*127.0.0.1:2 |127.0.0.1:2 .*127.0.0.1:1 /),
@@ -231,14 +231,14 @@ describe("servers", () => {
     const { etcd: one } = await begin();
     const { etcd: other } = await begin();
     for (const etcd of [one, other]) etcd.refuse(PATHS.range, 7, "etcdserver: permission denied");
-    const discovery = etcdDiscovery({ service: "orders", urls: [one.url, other.url] });
+    const discovery = etcdDiscovery({ service: "orders", url: [one.url, other.url] });
     await expect(discovery.lookup()).rejects.toMatchObject({ code: "FORBIDDEN", retryable: false });
     expect([one.asked.length, other.asked.length]).toEqual([1, 1]);
   });
 
   it("an invalid key is reported with the option, without a request", async () => {
     const tls = { cert: "none", key: "none" };
-    const lookup = etcdDiscovery({ service: "orders", urls: "https://127.0.0.1:1", tls }).lookup();
+    const lookup = etcdDiscovery({ service: "orders", url: "https://127.0.0.1:1", tls }).lookup();
     await expect(lookup).rejects.toMatchObject({
       code: "MISCONFIGURED",
       message: expect.stringContaining("option tls"),
@@ -250,7 +250,7 @@ describe("servers", () => {
     await once(server, "listening");
     onTestFinished(() => void server.close());
     const { port } = server.address() as AddressInfo;
-    const lookup = etcdDiscovery({ service: "orders", urls: `http://127.0.0.1:${port}` }).lookup();
+    const lookup = etcdDiscovery({ service: "orders", url: `http://127.0.0.1:${port}` }).lookup();
     await expect(lookup).rejects.toMatchObject({
       code: "UNAVAILABLE",
       message: expect.stringContaining("http or https"),
@@ -356,7 +356,7 @@ describe("users", () => {
     "an error of the function in the option %s names the option and has no secret",
     async (option) => {
       const failing = () => readFile("open-sesame");
-      const discovery = etcdDiscovery({ service: "orders", urls: "https://127.0.0.1:1", [option]: failing });
+      const discovery = etcdDiscovery({ service: "orders", url: "https://127.0.0.1:1", [option]: failing });
       const error: unknown = await discovery.lookup().catch((thrown) => thrown);
       expect(error).toMatchObject({ code: "MISCONFIGURED", retryable: true, message: expect.stringMatching(option) });
       expect(inspect(error, { depth: 9, showHidden: true })).not.toContain("sesame");

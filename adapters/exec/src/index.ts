@@ -22,7 +22,7 @@ import { parseOutput, USAGE } from "./output.js";
 import { run } from "./run.js";
 import { secretHider } from "./secrets.js";
 
-export { EXEC_DEFAULTS, type ExecDiscoveryOptions } from "./options.js";
+export type { ExecDiscoveryOptions } from "./options.js";
 
 /** Time for the end of a killed program, and for `parse`, in milliseconds. */
 const AFTER_RUN_MS = 3_000;

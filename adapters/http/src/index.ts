@@ -10,7 +10,7 @@ import { ListReader } from "./list-reader.js";
 import { type HttpDiscoveryOptions, readHttpOptions } from "./options.js";
 import { proxyFor } from "./proxy.js";
 
-export { HTTP_DEFAULTS, type HttpDiscoveryOptions, type HttpHeaders } from "./options.js";
+export type { HttpDiscoveryOptions, HttpHeaders } from "./options.js";
 
 /**
  * Polls a URL for the listing. It cannot announce.

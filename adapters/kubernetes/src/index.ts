@@ -11,8 +11,8 @@ import type { KubernetesDiscoveryOptions } from "./options.js";
 export { type KubernetesBackendOptions, kubernetesBackend } from "./backend/backend.js";
 export { kubernetesAdapter } from "./backend/description.js";
 export { kubernetesLease } from "./lease/kubernetes-lease.js";
-export { KUBERNETES_LEASE_DEFAULTS, type KubernetesLeaseOptions } from "./lease/lease-options.js";
-export { KUBERNETES_DEFAULTS, type KubernetesDiscoveryOptions } from "./options.js";
+export type { KubernetesLeaseOptions } from "./lease/lease-options.js";
+export type { KubernetesDiscoveryOptions } from "./options.js";
 
 /**
  * Lists the pods of a service, or with a label, in one namespace. Terminating pods are left out.

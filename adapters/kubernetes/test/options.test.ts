@@ -4,9 +4,8 @@ import { checkLeaseOptions } from "../src/lease/lease-options.js";
 import { checkOptions, KUBERNETES_DEFAULTS, type KubernetesDiscoveryOptions } from "../src/options.js";
 
 describe("options", () => {
-  it("the exported defaults apply", () => {
-    const { requestTimeoutMs: timeoutMs, ...others } = KUBERNETES_DEFAULTS;
-    expect(checkOptions({ service: "orders" })).toEqual({ service: "orders", ...others, timeoutMs });
+  it("the defaults apply", () => {
+    expect(checkOptions({ service: "orders" })).toEqual({ service: "orders", ...KUBERNETES_DEFAULTS });
     expect(checkOptions({ service: "orders", watchMs: undefined as never }).watchMs).toBe(KUBERNETES_DEFAULTS.watchMs);
   });
 
@@ -49,7 +48,7 @@ describe("options", () => {
     ["serviceAccountPath", { service: "orders", serviceAccountPath: "" }],
     ["watchMs", { service: "orders", watchMs: 999 }],
     ["inactivityMs", { service: "orders", inactivityMs: 0 }],
-    ["requestTimeoutMs", { service: "orders", requestTimeoutMs: Number.POSITIVE_INFINITY }],
+    ["timeoutMs", { service: "orders", timeoutMs: Number.POSITIVE_INFINITY }],
   ])("an invalid %s is named: %j", (option, options) => {
     expect(() => kubernetesDiscovery(options as KubernetesDiscoveryOptions)).toThrow(
       expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(option) }),
@@ -57,8 +56,10 @@ describe("options", () => {
   });
 });
 
-it.each(["timeoutMs", "requestTimeoutMs"])("%s sets the timeout of a discovery and of a lease", (name) => {
-  expect(checkOptions({ service: "orders", [name]: 7 }).timeoutMs).toBe(7);
-  expect(checkLeaseOptions({ service: "orders", [name]: 7 }).timeoutMs).toBe(7);
-  expect(() => checkLeaseOptions({ service: "orders", [name]: 3_000 })).toThrow(`: ${name} must be at most a sixth`);
+it("timeoutMs sets the timeout of a discovery and of a lease", () => {
+  expect(checkOptions({ service: "orders", timeoutMs: 7 }).timeoutMs).toBe(7);
+  expect(checkLeaseOptions({ service: "orders", timeoutMs: 7 }).timeoutMs).toBe(7);
+  expect(() => checkLeaseOptions({ service: "orders", timeoutMs: 3_000 })).toThrow(
+    ": timeoutMs must be at most a sixth",
+  );
 });

@@ -9,7 +9,7 @@ import { createDiscovery } from "./discovery.js";
 import type { MdnsDiscoveryOptions } from "./options.js";
 
 export { mdnsAdapter } from "./description.js";
-export { MDNS_DEFAULTS, type MdnsDiscoveryOptions } from "./options.js";
+export type { MdnsDiscoveryOptions } from "./options.js";
 
 /**
  * Finds and announces instances of a service by multicast DNS.

@@ -7,6 +7,6 @@
 export { type MongodbBackendOptions, mongodbBackend } from "./backend.js";
 export type { MongodbClient, MongodbOptions } from "./client/options.js";
 export { mongodbAdapter } from "./description.js";
-export { MONGODB_DEFAULTS, type MongodbDiscoveryOptions, mongodbDiscovery } from "./discovery.js";
-export { MONGODB_LEASE_DEFAULTS, type MongodbLeaseOptions, mongodbLease } from "./lease.js";
-export { MONGODB_STORE_DEFAULTS, type MongodbStoreOptions, mongodbStore } from "./store/store.js";
+export { type MongodbDiscoveryOptions, mongodbDiscovery } from "./discovery.js";
+export { type MongodbLeaseOptions, mongodbLease } from "./lease.js";
+export { type MongodbStoreOptions, mongodbStore } from "./store/store.js";

@@ -20,7 +20,7 @@ function optionsOf(url: AdapterUrl): AdapterUrl["options"] & { service: string }
 
 /** The scheme and the path of a WebSocket URL apply only to the servers that stand between them. */
 function warnOfWebSocketParts(scheme: string, path: readonly string[], options: AdapterUrl["options"]): void {
-  const servers = [options.url ?? options.servers ?? NATS_DEFAULTS.url].flat().map(String);
+  const servers = [options.url ?? NATS_DEFAULTS.url].flat().map(String);
   const advice = `Write the server after ${scheme}://`;
   if (!servers.every((server) => server.toLowerCase().startsWith(`${scheme}:`))) {
     const part = `the scheme ${scheme} of a URL without a server`;
@@ -38,7 +38,6 @@ export const natsAdapter: AdapterDescription = {
   whenEmpty: "The server accepted the connection, and no node responded within a second.",
   optionTypes: {
     url: "list",
-    servers: "list",
     maxInstances: "number",
     tls: "group",
     client: "object",
@@ -46,7 +45,7 @@ export const natsAdapter: AdapterDescription = {
   acceptsUser: true,
   discovery: (url) => createDiscovery(optionsOf(url)),
   source(url) {
-    const { url: given, servers, prefix = NATS_DEFAULTS.prefix, service } = optionsOf(url);
-    return { server: serversOf(given ?? servers ?? NATS_DEFAULTS.url), prefix, service };
+    const { url: given, prefix = NATS_DEFAULTS.prefix, service } = optionsOf(url);
+    return { server: serversOf(given ?? NATS_DEFAULTS.url), prefix, service };
   },
 };

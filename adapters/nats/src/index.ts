@@ -12,7 +12,7 @@ export type { NatsAuth, Secret } from "./bus/auth.js";
 export type { NatsClient, NatsMessage, NatsStatus } from "./bus/bus.js";
 export type { NatsTls } from "./bus/tls.js";
 export { natsAdapter } from "./description.js";
-export { NATS_DEFAULTS, type NatsDiscoveryOptions } from "./setup/options.js";
+export type { NatsDiscoveryOptions } from "./setup/options.js";
 
 /**
  * Finds and announces instances of a service among the clients of the same NATS servers.

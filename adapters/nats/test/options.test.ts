@@ -15,12 +15,12 @@ describe("options", () => {
     ["prefix", "*"],
     ["url", []],
     ["url", ["ws://10.0.0.1", "10.0.0.2"]],
-    ["servers", []],
-    ["servers", ["10.0.0.1:0"]],
-    ["servers", ["ws://10.0.0.1", "10.0.0.2"]],
-    ["servers", "ws://10.0.0.1/?token=s3cret"],
-    ["servers", "https://10.0.0.1"],
-    ["servers", 4222],
+    ["url", []],
+    ["url", ["10.0.0.1:0"]],
+    ["url", ["ws://10.0.0.1", "10.0.0.2"]],
+    ["url", "ws://10.0.0.1/?token=s3cret"],
+    ["url", "https://10.0.0.1"],
+    ["url", 4222],
     ["auth", {}],
     ["auth", { user: "u" }],
     ["auth", { token: "t", user: "u", pass: "p" }],
@@ -36,7 +36,7 @@ describe("options", () => {
     ["gatherMs", 3000],
     ["settleMs", 0],
     ["timeoutMs", 0],
-    ["answerTimeoutMs", 0],
+    ["timeoutMs", 0],
     ["maxInstances", 0],
   ])("the option %s rejects %j by name", (name, value) => {
     const options = { service: "orders", [name]: value } as unknown as NatsDiscoveryOptions;
@@ -45,7 +45,7 @@ describe("options", () => {
     );
   });
 
-  it.each([{ url: "10.0.0.1" }, { servers: "10.0.0.1" }, { auth: { token: "t" } }, { tls: {} }])(
+  it.each([{ url: "10.0.0.1" }, { auth: { token: "t" } }, { tls: {} }])(
     "the options %o are rejected together with client",
     (option) => {
       const [name] = Object.keys(option);
@@ -53,22 +53,16 @@ describe("options", () => {
     },
   );
 
-  it("servers and answerTimeoutMs mean the same as url and timeoutMs", () => {
-    const checked = checkOptions({ service: "orders", url: "nats://a", timeoutMs: 7 });
-    expect(checked).toMatchObject({ servers: ["a:4222"], timeoutMs: 7 });
-    expect(checkOptions({ service: "orders", servers: "nats://a", answerTimeoutMs: 7 })).toEqual(checked);
-  });
-
   it("a WebSocket has no options for TLS", () => {
-    const options = { service: "orders", servers: ["wss://10.0.0.1", "ws://10.0.0.2:8080/nats"] };
+    const options = { service: "orders", url: ["wss://10.0.0.1", "ws://10.0.0.2:8080/nats"] };
     expect(natsDiscovery(options).name).toBe("nats(orders)");
     expect(() => natsDiscovery({ ...options, tls: {} })).toThrow("tls must be left out with ws:// and wss://");
   });
 
   it.each([
-    { servers: "nats://admin:s3cret@10.0.0.1:4222" },
-    { servers: "wss://admin:s3cret@10.0.0.1" },
-    { servers: ["s3cret@10.0.0.1:4222"] },
+    { url: "nats://admin:s3cret@10.0.0.1:4222" },
+    { url: "wss://admin:s3cret@10.0.0.1" },
+    { url: ["s3cret@10.0.0.1:4222"] },
     { auth: { token: "s3cret", user: "u" } as never },
     { tls: { key: "s3cret", keyPath: "x" } as never },
   ])("a rejected option does not appear in the error, because it may be a secret: %#", (option) => {

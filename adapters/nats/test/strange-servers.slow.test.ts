@@ -14,7 +14,7 @@ const NO_TIMEOUT_MS = 60_000;
 const INFO = `INFO ${JSON.stringify({ server_id: "x", version: "2.9.0", headers: true, max_payload: 1_000_000 })}\r\n`;
 
 /** A server in place of NATS, with a discovery that connects to it. */
-async function strange(onConnection: (socket: Socket) => void, answerTimeoutMs = 200) {
+async function strange(onConnection: (socket: Socket) => void, timeoutMs = 200) {
   const open = new Set<Socket>();
   let accepted = 0;
   const server = createServer((socket) => {
@@ -31,7 +31,7 @@ async function strange(onConnection: (socket: Socket) => void, answerTimeoutMs =
     server.close();
   });
   const servers = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const discovery = natsDiscovery({ service: "orders", servers, answerTimeoutMs });
+  const discovery = natsDiscovery({ service: "orders", url: servers, timeoutMs });
   onTestFinished(() => discovery[Symbol.asyncDispose]());
   return { discovery, open, servers, accepted: () => accepted };
 }
@@ -52,7 +52,7 @@ describe("wrong servers", () => {
     [", not even in TLS", { tls: { handshakeFirst: true } }],
   ])("an aborted attempt closes the connection to a server that sends nothing%s", async (_, options) => {
     const { open, servers } = await strange(() => {});
-    const patient = natsDiscovery({ service: "orders", servers, answerTimeoutMs: 5_000, ...options });
+    const patient = natsDiscovery({ service: "orders", url: servers, timeoutMs: 5_000, ...options });
     const abort = new AbortController();
     const { signal } = abort;
     const outcomes = [
@@ -109,7 +109,7 @@ describe("wrong servers", () => {
     });
     const all = [silent, refusing, refusingToo, good].map(({ servers }) => servers);
     for (let time = 0; time < 6; time++) {
-      const discovery = natsDiscovery({ service: "orders", servers: all, answerTimeoutMs: 200, gatherMs: 50 });
+      const discovery = natsDiscovery({ service: "orders", url: all, timeoutMs: 200, gatherMs: 50 });
       expect(await discovery.lookup()).toEqual([]);
       await discovery[Symbol.asyncDispose]();
     }
@@ -122,7 +122,7 @@ describe("wrong servers", () => {
       socket.once("data", () => socket.write("-ERR 'Authorization Violation'\r\n"));
     });
     const servers = [silent.servers, refusing.servers];
-    const discovery = natsDiscovery({ service: "orders", servers, answerTimeoutMs: 200, random: () => 0 });
+    const discovery = natsDiscovery({ service: "orders", url: servers, timeoutMs: 200, random: () => 0 });
     const error = await discovery.lookup().catch((thrown) => thrown);
     expect(error).toMatchObject({ code: expect.stringMatching(/TIMED_OUT|UNAUTHENTICATED/), retryable: true });
     for (const server of servers) expect(error.message).toContain(server);
@@ -156,7 +156,7 @@ it("a subscription fails if the server rejects it because there are too many", a
   });
   const client = await connect({ servers });
   onTestFinished(() => client.close());
-  for (const options of [{ servers }, { client }]) {
+  for (const options of [{ url: servers }, { client }]) {
     await using discovery = natsDiscovery({ service: "orders", gatherMs: 50, ...options });
     const refusal = { code: "UNAVAILABLE", message: expect.stringMatching(/maximum subscriptions exceeded.*raise/) };
     await expect(discovery.lookup()).rejects.toMatchObject(refusal);
@@ -188,7 +188,7 @@ describe("secrets", () => {
       { creds: from(creds) },
       { credsFile },
     ]) {
-      await using discovery = natsDiscovery({ service: "orders", servers, gatherMs: 20, auth });
+      await using discovery = natsDiscovery({ service: "orders", url: servers, gatherMs: 20, auth });
       expect(await discovery.lookup()).toEqual([]);
     }
     const jwt = "eyJ0.e30.c2ln";
@@ -202,7 +202,7 @@ describe("secrets", () => {
     ["the path of a key", { tls: { keyFile: "-----BEGIN PRIVATE KEY-----\ns3cret\n" } }],
     ["a path by a function", { auth: { token: () => readFile("s3cret", "utf8") } }],
   ])("a secret in place of %s is in no error", async (_, options) => {
-    const discovery = natsDiscovery({ service: "orders", servers: "127.0.0.1:1", ...options });
+    const discovery = natsDiscovery({ service: "orders", url: "127.0.0.1:1", ...options });
     const error: unknown = await discovery.lookup().catch((thrown) => thrown);
     expect(error).toMatchObject({ code: "MISCONFIGURED", message: expect.stringMatching(/auth\.|tls\.keyFile/) });
     expect(inspect(error, { depth: 9, showHidden: true })).not.toContain("s3cret");

@@ -7,10 +7,10 @@
 export { type PostgresBackendOptions, postgresBackend } from "./backend/backend.js";
 export { postgresAdapter } from "./backend/description.js";
 export { postgresDiscovery } from "./discovery.js";
-export { POSTGRES_LEASE_DEFAULTS, type PostgresLeaseOptions, postgresLease } from "./lease.js";
-export { POSTGRES_DEFAULTS, type PostgresDiscoveryOptions } from "./options.js";
+export { type PostgresLeaseOptions, postgresLease } from "./lease.js";
+export type { PostgresDiscoveryOptions } from "./options.js";
 export type { PostgresClient } from "./server/server.js";
 export { createLeaseTableSql, createTableSql, type PostgresTable } from "./server/table.js";
-export { POSTGRES_STORE_DEFAULTS, type PostgresStoreOptions, postgresStore } from "./store/store.js";
+export { type PostgresStoreOptions, postgresStore } from "./store/store.js";
 export { createStoreTablesSql, type PostgresStoreTables } from "./store/tables.js";
 export type { PostgresTls } from "./url/encryption.js";

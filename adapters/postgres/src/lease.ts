@@ -1,30 +1,20 @@
 import { randomUUID } from "node:crypto";
-import { type OptionRules, requireOption, systemClock, wallTime } from "@rollcall/core";
-import { leaseTimeout, readAliasedOptions } from "@rollcall/core/adapter";
+import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
+import { leaseTimeout } from "@rollcall/core/adapter";
 import type { BackendContext } from "@rollcall/core/backend";
 import { type DefinedLease, defineLease, versionedTake } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
-import { ALIASES, type PostgresDiscoveryOptions, RULES } from "./options.js";
+import { type PostgresDiscoveryOptions, RULES } from "./options.js";
 import { groupedRenewals } from "./renewals.js";
 import { serverOf } from "./server/server.js";
 import { leaseTable } from "./server/table.js";
 import { statementsOn } from "./statements.js";
 import { valuesOn } from "./values.js";
 
-type Shared =
-  | "client"
-  | "clock"
-  | "createTable"
-  | "password"
-  | "pool"
-  | "random"
-  | "schema"
-  | "service"
-  | "tls"
-  | "url";
+type Shared = "clock" | "createTable" | "password" | "pool" | "random" | "schema" | "service" | "tls" | "url";
 
 /** Options of {@link postgresLease}. Durations are milliseconds. */
 export interface PostgresLeaseOptions extends Pick<PostgresDiscoveryOptions, Shared> {
@@ -52,7 +42,7 @@ export const POSTGRES_LEASE_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresLease";
-const LEASE_RULES: OptionRules<Omit<PostgresLeaseOptions, "pool">> = RULES;
+const LEASE_RULES: OptionRules<PostgresLeaseOptions> = RULES;
 
 /**
  * Gives keys to one owner at a time, with a row for each key. It needs no connection between two requests, so it works
@@ -66,15 +56,10 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
 
 /** @internal Its declaration would make users need the types of `pg`. */
 export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, node?: BackendContext): DefinedLease {
-  const checked = readAliasedOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS, ALIASES);
+  const checked = readOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS);
   const { ttlMs, clock = systemClock, random } = checked;
   const timeoutMs = leaseTimeout(OWNER, options.timeoutMs, checked);
-  const server = serverOf(
-    OWNER,
-    { ...options, client: checked.client, timeoutMs },
-    { ...checked, timeoutMs },
-    leaseTable(checked),
-  );
+  const server = serverOf(OWNER, { ...options, timeoutMs }, { ...checked, timeoutMs }, leaseTable(checked));
   const { name, client, table } = server;
   const sessions = client ? sessionsOf(client, server) : sessionsTo(server, "leases", 2, shared);
   // Values have a limit of their own, so that they and the leases do not wait for each other.

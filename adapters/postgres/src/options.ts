@@ -1,5 +1,5 @@
-import { type OptionRules, optionRule, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, DAY_MS, readAliasedOptions, tlsRule } from "@rollcall/core/adapter";
+import { type OptionRules, optionRule, readOptions, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES, type AdapterOptions, DAY_MS, tlsRule } from "@rollcall/core/adapter";
 import { type PostgresClient, type Server, serverOf } from "./server/server.js";
 import { instanceTable, type PostgresTable } from "./server/table.js";
 import type { PostgresTls } from "./url/encryption.js";
@@ -30,8 +30,6 @@ export interface PostgresDiscoveryOptions extends PostgresTable, AdapterOptions 
    * subscription occupies one connection of a pool. The adapter leaves the pool or client open. Do not combine it with
    * `url`, `password` or `tls`. Default: none.
    */
-  readonly client?: PostgresClient;
-  /** Another name of `client`. */
   readonly pool?: PostgresClient;
   /** Whether the adapter creates a missing table. With `false`, a missing table is an error. Default `true`. */
   readonly createTable?: boolean;
@@ -58,7 +56,6 @@ export const POSTGRES_DEFAULTS = Object.freeze({
 });
 
 const OWNER = "postgresDiscovery";
-export const ALIASES = { pool: "client" } as const;
 
 /** PostgreSQL shortens longer names. */
 const identifier = {
@@ -66,7 +63,7 @@ const identifier = {
   holds: (value: unknown) => typeof value === "string" && /^[^\0]+$/.test(value) && Buffer.byteLength(value) < 64,
 };
 
-export const RULES: OptionRules<Omit<PostgresDiscoveryOptions, "pool">> = {
+export const RULES: OptionRules<PostgresDiscoveryOptions> = {
   service: {
     what: "a string of 1 to 255 characters without a NUL character",
     holds: (value) => typeof value === "string" && /^[^\0]{1,255}$/.test(value),
@@ -79,7 +76,7 @@ export const RULES: OptionRules<Omit<PostgresDiscoveryOptions, "pool">> = {
     isSecret: true,
   },
   tls: tlsRule(),
-  client: {
+  pool: {
     what: "a Pool or Client of the package pg",
     holds: (value) => ["connect", "on", "query"].every((name) => typeof Object(value)[name] === "function"),
     isSecret: true,
@@ -100,12 +97,12 @@ export interface CheckedOptions extends Server {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret */
 export function checkOptions(options: PostgresDiscoveryOptions): CheckedOptions {
-  const checked = readAliasedOptions(OWNER, options, RULES, POSTGRES_DEFAULTS, ALIASES);
-  const server = serverOf(OWNER, { ...options, client: checked.client }, checked, instanceTable(checked));
-  const max: unknown = Object(Reflect.get(checked.client ?? {}, "options")).max;
+  const checked = readOptions(OWNER, options, RULES, POSTGRES_DEFAULTS);
+  const server = serverOf(OWNER, options, checked, instanceTable(checked));
+  const max: unknown = Object(Reflect.get(checked.pool ?? {}, "options")).max;
   requireOption(
     OWNER,
-    options.pool ? "pool" : "client",
+    "pool",
     max !== 1,
     "a Pool whose max is at least 2, because a subscription occupies a connection",
   );

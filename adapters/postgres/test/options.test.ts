@@ -57,9 +57,9 @@ describe("the options of postgresDiscovery", () => {
     ),
     ["a misspelt option", "Did you mean password?", { pasword: "s3cret" }],
     ["an empty password", "password must be", { password: "" }],
-    ["a client and a URL", "left out with client", { client: clientLike(), url: "postgres://me:s3cret@a" }],
-    ["something else as a client", "client must be a Pool", { client: { password: "s3cret" } }],
-    ["a pool of one connection", "max is at least 2", { client: { ...clientLike(), options: { max: 1 } } }],
+    ["a client and a URL", "left out with pool", { pool: clientLike(), url: "postgres://me:s3cret@a" }],
+    ["something else as a client", "pool must be a Pool", { pool: { password: "s3cret" } }],
+    ["a pool of one connection", "max is at least 2", { pool: { ...clientLike(), options: { max: 1 } } }],
     ["a misspelt TLS option", "Did you mean cert?", { tls: { crt: "s3cret" } }],
     ["a table name that PostgreSQL would shorten", "table must be", { table: "t".repeat(64) }],
   ])("are refused for %s, without a secret in the message", (_, message, options) => {
@@ -78,7 +78,7 @@ describe("the options of postgresDiscovery", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv(name, value);
     expect(() => postgresDiscovery(SERVICE)).toThrow(`${name} must be`);
-    expect(() => postgresDiscovery({ ...SERVICE, client: clientLike() })).not.toThrow();
+    expect(() => postgresDiscovery({ ...SERVICE, pool: clientLike() })).not.toThrow();
   });
 });
 
@@ -90,7 +90,7 @@ describe("the options of postgresLease", () => {
       { ttlMs: 6_000, timeoutMs: 2_000 },
     ],
     ["a misspelt option", "Did you mean ttlMs?", { ttlMS: 6_000 }],
-    ["a client and a URL", "left out with client", { client: clientLike(), url: "postgres://me:s3cret@a" }],
+    ["a client and a URL", "left out with pool", { pool: clientLike(), url: "postgres://me:s3cret@a" }],
   ])("are refused for %s", (_, message, options) => {
     expect(() => postgresLease({ ...SERVICE, ...options } as PostgresLeaseOptions)).toThrow(
       expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(message) }),
@@ -99,7 +99,7 @@ describe("the options of postgresLease", () => {
 
   it("can be a pool of one connection, or a short time without a time limit for requests", () => {
     const client = { ...clientLike(), options: { max: 1 } };
-    expect(postgresLease({ ...SERVICE, client, ttlMs: 1_000 })).toMatchObject({
+    expect(postgresLease({ ...SERVICE, pool: client, ttlMs: 1_000 })).toMatchObject({
       name: "postgres(orders)",
       ttlMs: 1_000,
     });
@@ -176,13 +176,13 @@ describe.each([
   ["postgresLease", (options: object) => postgresLease({ ...SERVICE, ...options })],
   ["postgresStore", (options: object) => postgresStore(options)],
 ])("%s", (_, create) => {
-  it.each(["pool", "client"])("takes the application's pool as %s, and then refuses a url", (name) => {
-    const given = { [name]: new pg.Pool() };
-    expect(() => create(given)).not.toThrow();
-    expect(() => create({ ...given, url: "postgres://127.0.0.1" })).toThrow(/url.*left out with/);
+  it("takes the application's pool, and then refuses a url", () => {
+    const pool = new pg.Pool();
+    expect(() => create({ pool })).not.toThrow();
+    expect(() => create({ pool, url: "postgres://127.0.0.1" })).toThrow(/url.*left out with pool/);
   });
 
-  it("refuses pool and client together", () => {
-    expect(() => create({ pool: new pg.Pool(), client: new pg.Pool() })).toThrow(/which means the same/);
+  it("refuses a pool in the option client, which it does not have", () => {
+    expect(() => create({ client: new pg.Pool() })).toThrow(/has no option client; it has .*pool/);
   });
 });

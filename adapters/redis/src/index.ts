@@ -25,7 +25,7 @@ import { FailoverGrace, usesSentinel, warnOfMissedFailovers } from "./sentinel.j
 import { watchSentinels } from "./sentinel-connections.js";
 
 export type { RedisClient } from "./client.js";
-export { REDIS_DEFAULTS, type RedisDiscoveryOptions, type RedisTls, type RedisUser } from "./options.js";
+export type { RedisDiscoveryOptions, RedisTls, RedisUser } from "./options.js";
 
 /**
  * Finds and announces instances of a service in Redis.

@@ -5,4 +5,4 @@
  */
 export { type SqliteBackendOptions, sqliteBackend } from "./backend.js";
 export { sqliteAdapter } from "./description.js";
-export { SQLITE_STORE_DEFAULTS, type SqliteStoreOptions, sqliteStore } from "./store.js";
+export { type SqliteStoreOptions, sqliteStore } from "./store.js";

@@ -30,7 +30,7 @@ import {
 import { lookupTimeoutMs, readSettled } from "./settled-file.js";
 import { timesToRead, watchFile } from "./watched-file.js";
 
-export { STATIC_DEFAULTS, type StaticEnvOptions, type StaticFileOptions, type StaticListOptions } from "./options.js";
+export type { StaticEnvOptions, StaticFileOptions, StaticListOptions } from "./options.js";
 
 /** How many instances of a list the name of the discovery shows, and how many the description of its query shows. */
 const NAMED = 2;

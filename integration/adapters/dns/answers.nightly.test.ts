@@ -23,7 +23,7 @@ describe.each([bind, ...(await otherNameServers())])("$name", ({ name, start }) 
   afterAll(() => server?.[Symbol.asyncDispose]());
 
   const places = async (options: DnsDiscoveryOptions) => {
-    const listing = await dnsDiscovery({ servers: [server.address], ...LONG_TIMEOUT, ...options }).lookup();
+    const listing = await dnsDiscovery({ url: [server.address], ...LONG_TIMEOUT, ...options }).lookup();
     return listing.map(formatEndpoint).sort();
   };
 
@@ -39,7 +39,7 @@ describe.each([bind, ...(await otherNameServers())])("$name", ({ name, start }) 
     const expected = numbers.map((number) => `${addressOf(number)}:${7000 + number}`).sort();
     for (const preferTcp of [false, true]) expect(await places({ name: service, preferTcp })).toEqual(expected);
     if (count !== 3) return;
-    const listing = await dnsDiscovery({ name: service, servers: [server.address], ...LONG_TIMEOUT }).lookup();
+    const listing = await dnsDiscovery({ name: service, url: [server.address], ...LONG_TIMEOUT }).lookup();
     expect(listing.find(({ port }) => port === 7002)?.metadata).toEqual({
       ...{ priority: "0", weight: "2" },
       target: target(2),
@@ -98,7 +98,7 @@ describe.each([bind, ...(await otherNameServers())])("$name", ({ name, start }) 
     const abort = new AbortController();
     const subscription = dnsDiscovery({
       name: service,
-      servers: [server.address],
+      url: [server.address],
       ...LONG_TIMEOUT,
       ...SHORT,
     }).subscribe(abort);
@@ -134,7 +134,7 @@ describe.skipIf(dnsmasq === undefined)("dnsmasq", () => {
     const discovery = dnsDiscovery({
       name,
       port: 7337,
-      servers: [server.address],
+      url: [server.address],
       minPollMs: 50,
       pollMs: 100,
       ...LONG_TIMEOUT,
@@ -157,7 +157,7 @@ describe.skipIf(dnsmasq === undefined)("dnsmasq", () => {
   it("lists an SRV record whose target is an address", async () => {
     const records = [`--srv-host=_rollcall._tcp.${DOMAIN},127.0.0.7,7337`];
     await using server = await DnsmasqServer.start(dnsmasq as NonNullable<typeof dnsmasq>, records);
-    const discovery = dnsDiscovery({ name: `_rollcall._tcp.${DOMAIN}`, servers: [server.address], ...LONG_TIMEOUT });
+    const discovery = dnsDiscovery({ name: `_rollcall._tcp.${DOMAIN}`, url: [server.address], ...LONG_TIMEOUT });
     expect((await discovery.lookup()).map(formatEndpoint)).toEqual(["127.0.0.7:7337"]);
   });
 
@@ -170,7 +170,7 @@ describe.skipIf(dnsmasq === undefined)("dnsmasq", () => {
     await using server = await DnsmasqServer.start(dnsmasq as NonNullable<typeof dnsmasq>, records);
     const listing = await dnsDiscovery({
       name: `_rollcall._tcp.${DOMAIN}`,
-      servers: [server.address],
+      url: [server.address],
       ...LONG_TIMEOUT,
     }).lookup();
     expect(listing.map(formatEndpoint).sort()).toEqual(["127.0.0.1:7337", "127.0.0.1:7338"]);

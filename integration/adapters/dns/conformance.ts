@@ -38,7 +38,7 @@ export async function dnsConformance(runner: ConformanceRunner, { name, start }:
       const service = `_rollcall._tcp.${place}`;
       const added = new Map<string, ZoneRecord[]>();
       const label = ({ host, port }: ServiceInstance) => `${host.replaceAll(/[.:]/g, "-")}-${port}`;
-      const options = { name: service, servers: [server.address], ...POLLING };
+      const options = { name: service, url: [server.address], ...POLLING };
       let isDown = false;
       let isPaused = false;
       const add = async (key: string, records: ZoneRecord[]) => {

@@ -41,7 +41,7 @@ async function begin(onEnd: Cleanup) {
   const proxy = await DatagramProxy.start(server.port, onEnd);
   const place = new Place(server);
   const options: DnsDiscoveryOptions = {
-    ...{ name: place.name, servers: [proxy.address], type: "A" },
+    ...{ name: place.name, url: [proxy.address], type: "A" },
     ...{ minPollMs: POLL_MS / 2, maxPollMs: POLL_MS, timeoutMs: LOOKUP_MS },
   };
   return {
@@ -106,7 +106,7 @@ describe.skipIf(bind.start === undefined)("dns, when something fails", { concurr
     const { server, put, follow } = await begin(onTestFinished);
     await put([1]);
     await server.process.kill();
-    const subscriber = follow({ servers: [server.address] });
+    const subscriber = follow({ url: [server.address] });
     const { code, retryable } = await subscriber.noticesTrouble();
     expect([code, retryable]).toEqual(["UNAVAILABLE", true]);
     await server.process.start();
@@ -119,7 +119,7 @@ describe.skipIf(bind.start === undefined)("dns, when something fails", { concurr
     await silence(silent.server);
     await put([1]);
     const servers = [silent.server.address, proxy.address];
-    const subscriber = follow({ servers, retransmitMs: 100, ...LONG_TIMEOUT });
+    const subscriber = follow({ url: servers, retransmitMs: 100, ...LONG_TIMEOUT });
     await subscriber.lists([1]);
     await put([2]);
     await subscriber.lists([1, 2]);

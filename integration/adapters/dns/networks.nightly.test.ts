@@ -27,7 +27,7 @@ async function begin(onEnd: Cleanup, preferTcp: boolean) {
   };
   const visit = (...servers: string[]) => {
     const options: DnsDiscoveryOptions = {
-      ...{ name: "orders.example", port: 7337, type: "A", preferTcp, servers },
+      ...{ name: "orders.example", port: 7337, type: "A", preferTcp, url: servers },
       ...{ minPollMs: 100, maxPollMs: 200 },
     };
     return new ClientProcess({ module: "@rollcall/dns", factory: "dnsDiscovery", options }, here.processOptions);

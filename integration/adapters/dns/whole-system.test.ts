@@ -18,7 +18,7 @@ async function begin(onTestFinished: Cleanup) {
   const server = await (bind.start as () => Promise<ZoneServer>)();
   onTestFinished(() => server[Symbol.asyncDispose]());
   const place = new Place(server);
-  const options = { name: place.name, servers: [server.address], minPollMs: 200, maxPollMs: 500 };
+  const options = { name: place.name, url: [server.address], minPollMs: 200, maxPollMs: 500 };
   const discovery = { module: "@rollcall/dns", factory: "dnsDiscovery", options };
   const where = ({ address }: Member) => ({ host: "127.0.0.1", port: Number(address.split(":").at(-1)) });
   return {

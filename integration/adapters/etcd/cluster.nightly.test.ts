@@ -41,9 +41,9 @@ for (const { name, program } of await etcdVersions()) {
       const discovery = (more: object = {}) => {
         const made = etcdDiscovery({
           service: SERVICE,
-          urls,
+          url: urls,
           ttlMs: 5_000,
-          requestTimeoutMs: 1_000,
+          timeoutMs: 1_000,
           keepAliveMs: 5_000,
           ...more,
         });

@@ -24,9 +24,9 @@ for (const { name, program } of await etcdVersions()) {
       onTestFinished(() => server[Symbol.asyncDispose]());
       const client = new EtcdClient(server.port);
       onTestFinished(() => client.close());
-      const urls = `http://127.0.0.1:${await startProxy(program as Program, server.port, onTestFinished)}`;
-      const times = { progressMs: PROGRESS_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS, ttlMs: 3_000 };
-      const discovery = etcdDiscovery({ service: SERVICE, urls, ...times });
+      const url = `http://127.0.0.1:${await startProxy(program as Program, server.port, onTestFinished)}`;
+      const times = { progressMs: PROGRESS_MS, timeoutMs: REQUEST_TIMEOUT_MS, ttlMs: 3_000 };
+      const discovery = etcdDiscovery({ service: SERVICE, url, ...times });
       const subscriber = new RecordingSubscriber(discovery, etcdRegistry(name, program as Program));
       onTestFinished(() => subscriber[Symbol.asyncDispose]());
       const problems: string[] = [];

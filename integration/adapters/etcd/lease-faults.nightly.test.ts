@@ -16,7 +16,7 @@ async function start(program: Program, onEnd: Cleanup): Promise<LeaseServer> {
   return {
     port: server.port,
     process: server.process,
-    lease: ({ port, service }) => etcdLease({ urls: `http://127.0.0.1:${port}`, service, ttlMs: TTL_MS }),
+    lease: ({ port, service }) => etcdLease({ url: `http://127.0.0.1:${port}`, service, ttlMs: TTL_MS }),
     async forget(service, key) {
       const client = new EtcdClient(server.port);
       await client.etcd3.delete().key(`rollcall/${service}.leases/${key}`).exec();

@@ -13,10 +13,10 @@ const { name, program } = await etcdNew();
 
 it.skipIf(!program)(`a process that was stopped finds its lease in ${name} lost before it works again`, async () => {
   await using server = await EtcdServer.start(program as Program);
-  const urls = `http://127.0.0.1:${server.port}`;
-  const holder = startProgram(HOLDER, { args: [urls, String(TTL_MS)] });
+  const url = `http://127.0.0.1:${server.port}`;
+  const holder = startProgram(HOLDER, { args: [url, String(TTL_MS)] });
   await holder.line((line) => line === "acquired");
-  await using lease = etcdLease({ service: "orders", urls, ttlMs: TTL_MS });
+  await using lease = etcdLease({ service: "orders", url, ttlMs: TTL_MS });
   expect(await lease.acquire("billing", { owner: "next" })).toBeUndefined();
   holder.signal("SIGSTOP");
   const attempt = async () => (await lease.acquire("billing", { owner: "next" })) !== undefined;

@@ -53,7 +53,7 @@ export async function etcdLeaseConformance(
       const create = async (pass: PassOptions, auth: typeof WRITER) => {
         const door = await faultProxy({ port });
         const urls = `http://${door.host}:${door.port}`;
-        if (!withClient) return { lease: etcdLease(pass({ service, urls, auth, ttlMs: TTL_MS })), door };
+        if (!withClient) return { lease: etcdLease(pass({ service, url: urls, auth, ttlMs: TTL_MS })), door };
         const client = new Etcd3({ hosts: urls, auth });
         const lease = etcdLease({ ...pass({ service, ttlMs: TTL_MS }), client });
         const dispose = lease[Symbol.asyncDispose];
@@ -71,7 +71,7 @@ export async function etcdLeaseConformance(
           const port = await tlsFront(await untrusted.issue("server"), server.port, vitest.onTestFinished);
           const urls = [url, url].toSpliced(position, 0, `https://127.0.0.1:${port}`);
           return {
-            lease: etcdLease(pass({ service, urls, auth: WRITER, ttlMs: TTL_MS, random: seededRandom("urls") })),
+            lease: etcdLease(pass({ service, url: urls, auth: WRITER, ttlMs: TTL_MS, random: seededRandom("urls") })),
           };
         },
         async forget(key) {

@@ -15,18 +15,18 @@ for (const { name, program } of await etcdVersions()) {
     continue;
   }
   refusalTable<Required<EtcdDiscoveryOptions>>(etcdRegistry(name, program), {
-    servers: "urls",
-    lease: ({ service, urls, auth, random, requestTimeoutMs }) =>
-      etcdLease({ service, urls, auth, random, requestTimeoutMs, ttlMs: 60_000 }),
+    servers: "url",
+    lease: ({ service, url, auth, random, timeoutMs }) =>
+      etcdLease({ service, url, auth, random, timeoutMs, ttlMs: 60_000 }),
     client:
       etcdctl &&
-      (({ urls, auth }) => {
+      (({ url, auth }) => {
         const { username, password } = Object(auth);
         const patient = ["--dial-timeout=30s", "--command-timeout=30s"];
         return run([
           etcdctl.path,
           ...patient,
-          `--endpoints=${urls}`,
+          `--endpoints=${url}`,
           `--user=${username}:${password}`,
           "get",
           "rollcall/",

@@ -80,8 +80,8 @@ class RunningEtcd extends RunningRegistry implements RegistryServer {
     const user = ({ name, secret }: Account) => ({ username: name, password: secret });
     return {
       service,
-      urls: `${this.#isSecure ? "https" : "http"}://${host}:${port}`,
-      ...{ ttlMs: TTL_MS, keepAliveMs: KEEP_ALIVE_MS, requestTimeoutMs: REQUEST_TIMEOUT_MS },
+      url: `${this.#isSecure ? "https" : "http"}://${host}:${port}`,
+      ...{ ttlMs: TTL_MS, keepAliveMs: KEEP_ALIVE_MS, timeoutMs: REQUEST_TIMEOUT_MS },
       ...(typeof account === "function" && { auth: () => user(account()) }),
       ...(typeof account === "object" && { auth: user(account) }),
       ...(ca !== undefined && { tls: { ca } }),

@@ -18,7 +18,7 @@ import { etcdVersions } from "./versions.ts";
 const NOTICE_MS = 15_000;
 const SERVICE = "orders";
 /** Long enough for a busy server. */
-const LONG_TIMEOUT = { requestTimeoutMs: IN_TIME_MS } as const;
+const LONG_TIMEOUT = { timeoutMs: IN_TIME_MS } as const;
 const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, id: `node-${number}` });
 
 for (const { name, program } of await etcdVersions()) {
@@ -29,14 +29,14 @@ for (const { name, program } of await etcdVersions()) {
       const client = new EtcdClient(server.port);
       onTestFinished(() => client.close());
       const proxy = await FaultyProxy.start(server.port, onTestFinished, { counter: http2Requests });
-      const urls = `http://127.0.0.1:${proxy.port}`;
-      return { server, client, proxy, urls };
+      const url = `http://127.0.0.1:${proxy.port}`;
+      return { server, client, proxy, url };
     }
 
     it("detects a dead connection within 15 s with the default options", async ({ onTestFinished }) => {
-      const { client, proxy, urls } = await begin(onTestFinished);
+      const { client, proxy, url } = await begin(onTestFinished);
       await client.put(SERVICE, [instance(1)]);
-      await using discovery = etcdDiscovery({ service: SERVICE, urls });
+      await using discovery = etcdDiscovery({ service: SERVICE, url });
       const listings = discovery.subscribe()[Symbol.asyncIterator]();
       await listings.next();
       // After a change has arrived, the watch is established, and only a ping can detect the loss.
@@ -51,13 +51,13 @@ for (const { name, program } of await etcdVersions()) {
     it("only requests the progress of its watch and renews its lease while nothing changes", async ({
       onTestFinished,
     }) => {
-      const { proxy, urls } = await begin(onTestFinished);
+      const { proxy, url } = await begin(onTestFinished);
       const PROGRESS_MS = 1_000;
       const TTL_MS = 6_000;
       const REST_MS = 10_000;
       await using discovery = etcdDiscovery({
         service: SERVICE,
-        urls,
+        url,
         progressMs: PROGRESS_MS,
         ttlMs: TTL_MS,
         ...LONG_TIMEOUT,
@@ -81,7 +81,7 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     it("reads and watches its own service, and none with the same prefix in its name", async ({ onTestFinished }) => {
-      const { client, urls } = await begin(onTestFinished);
+      const { client, url } = await begin(onTestFinished);
       // In the order of keys, "-" is before the slash and "0" directly after it.
       const others = ["orders-eu", "orders0", "ordersx"];
       const putEverywhere = async (own: number, foreign: number) => {
@@ -89,9 +89,9 @@ for (const { name, program } of await etcdVersions()) {
         await client.put(SERVICE, [instance(own)]);
       };
       await putEverywhere(1, 10);
-      await using looking = etcdDiscovery({ service: SERVICE, urls, clock: slowClock, ...LONG_TIMEOUT });
+      await using looking = etcdDiscovery({ service: SERVICE, url, clock: slowClock, ...LONG_TIMEOUT });
       expect(await looking.lookup()).toEqual([instance(1)]);
-      await using watching = etcdDiscovery({ service: SERVICE, urls, ...LONG_TIMEOUT });
+      await using watching = etcdDiscovery({ service: SERVICE, url, ...LONG_TIMEOUT });
       const listings = watching.subscribe()[Symbol.asyncIterator]();
       expect((await listings.next()).value).toEqual([instance(1)]);
       // The last change is delivered last, so all other watched keys would be listed by then.
@@ -100,9 +100,9 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     it("reads everything again if the history was compacted while it was disconnected", async ({ onTestFinished }) => {
-      const { client, proxy, urls } = await begin(onTestFinished);
+      const { client, proxy, url } = await begin(onTestFinished);
       await client.put(SERVICE, [instance(1), instance(2)]);
-      await using discovery = etcdDiscovery({ service: SERVICE, urls, ...LONG_TIMEOUT });
+      await using discovery = etcdDiscovery({ service: SERVICE, url, ...LONG_TIMEOUT });
       const ids = async () => {
         for await (const listing of discovery.subscribe()) return listing.map(({ id }) => id).sort();
         return [];
@@ -132,8 +132,8 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     it("restores its key after another client has deleted it, and reports that", async ({ onTestFinished }) => {
-      const { client, urls } = await begin(onTestFinished);
-      await using discovery = etcdDiscovery({ service: SERVICE, urls, ...LONG_TIMEOUT });
+      const { client, url } = await begin(onTestFinished);
+      await using discovery = etcdDiscovery({ service: SERVICE, url, ...LONG_TIMEOUT });
       const problems: string[] = [];
       await discovery.announce(instance(1), { report: ({ message }) => problems.push(message) });
       await client.remove(SERVICE, [instance(1)]);

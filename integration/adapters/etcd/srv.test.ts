@@ -49,7 +49,7 @@ describe.skipIf(program === undefined)("servers of etcd in DNS", () => {
   }
 
   const lookUp = async (more: Partial<EtcdDiscoveryOptions> = {}) => {
-    const times = { requestTimeoutMs: IN_TIME_MS };
+    const times = { timeoutMs: IN_TIME_MS };
     await using discovery = etcdDiscovery({ service: "orders", srv: "example.test", ...times, ...more });
     return await discovery.lookup();
   };

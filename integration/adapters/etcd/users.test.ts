@@ -19,7 +19,7 @@ import { etcdVersions } from "./versions.ts";
 
 const SERVICE = "orders";
 /** Long enough for a busy server. */
-const LONG_TIMEOUT = { requestTimeoutMs: IN_TIME_MS } as const;
+const LONG_TIMEOUT = { timeoutMs: IN_TIME_MS } as const;
 const ROOT = { username: "root", password: "root-of-a-test" };
 const ORDERS = { username: "orders", password: "password-of-orders" };
 const instance = (number: number) => ({ host: "10.77.0.1", port: 7000 + number, id: `node-${number}` });
@@ -49,7 +49,7 @@ for (const { name, program } of await etcdVersions()) {
     async function begin(
       onTestFinished: Cleanup,
       flags: readonly string[],
-      beforeAuth?: (urls: string) => Promise<void>,
+      beforeAuth?: (url: string) => Promise<void>,
     ) {
       const server = await EtcdServer.start(program as Program, { flags: ["--bcrypt-cost", "4", ...flags] });
       onTestFinished(() => server[Symbol.asyncDispose]());
@@ -62,14 +62,14 @@ for (const { name, program } of await etcdVersions()) {
       client.close();
       const root = new EtcdClient(server.port, { auth: ROOT });
       onTestFinished(() => root.close());
-      return { server, root, urls: `http://127.0.0.1:${server.port}` };
+      return { server, root, url: `http://127.0.0.1:${server.port}` };
     }
 
     // As etcd's own client does after `ErrUserEmpty`, see its `shouldRefreshToken`.
     it("log in when authentication is enabled, so that leases go on", async ({ onTestFinished }) => {
       let lease!: ReturnType<typeof etcdLease>;
-      await begin(onTestFinished, [], async (urls) => {
-        lease = etcdLease({ service: SERVICE, urls, auth: ROOT, ttlMs: 60_000, ...LONG_TIMEOUT });
+      await begin(onTestFinished, [], async (url) => {
+        lease = etcdLease({ service: SERVICE, url, auth: ROOT, ttlMs: 60_000, ...LONG_TIMEOUT });
         onTestFinished(() => lease[Symbol.asyncDispose]());
         await lease.acquire("before", { owner: "a" });
       });
@@ -78,8 +78,8 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     it("can withdraw after their token has expired", async ({ onTestFinished }) => {
-      const { root, urls } = await begin(onTestFinished, ["--auth-token-ttl", "1"]);
-      await using discovery = etcdDiscovery({ service: SERVICE, urls, auth: ORDERS, ttlMs: 60_000, ...LONG_TIMEOUT });
+      const { root, url } = await begin(onTestFinished, ["--auth-token-ttl", "1"]);
+      await using discovery = etcdDiscovery({ service: SERVICE, url, auth: ORDERS, ttlMs: 60_000, ...LONG_TIMEOUT });
       const announcement = await discovery.announce(instance(1));
       expect(await root.ids(SERVICE)).toEqual(["node-1"]);
       // etcd removes unused tokens once a second.
@@ -96,8 +96,8 @@ for (const { name, program } of await etcdVersions()) {
       await writeFile(pub, publicKey.export({ type: "spki", format: "pem" }));
       const TOKEN_TTL_S = 2;
       const token = `jwt,pub-key=${pub},priv-key=${priv},sign-method=RS256,ttl=${TOKEN_TTL_S}s`;
-      const { root, urls } = await begin(onTestFinished, ["--auth-token", token]);
-      const options = { service: SERVICE, urls, auth: ORDERS, ttlMs: 3_000, progressMs: 1_000, ...LONG_TIMEOUT };
+      const { root, url } = await begin(onTestFinished, ["--auth-token", token]);
+      const options = { service: SERVICE, url, auth: ORDERS, ttlMs: 3_000, progressMs: 1_000, ...LONG_TIMEOUT };
       const discovery = etcdDiscovery(options);
       const subscriber = new RecordingSubscriber(discovery, etcdRegistry(name, program as Program));
       onTestFinished(() => subscriber[Symbol.asyncDispose]());
@@ -114,8 +114,8 @@ for (const { name, program } of await etcdVersions()) {
     it("are accepted by a server without authentication", async ({ onTestFinished }) => {
       const server = await EtcdServer.start(program as Program);
       onTestFinished(() => server[Symbol.asyncDispose]());
-      const urls = `http://127.0.0.1:${server.port}`;
-      const options = { service: SERVICE, urls, auth: ORDERS, ...LONG_TIMEOUT };
+      const url = `http://127.0.0.1:${server.port}`;
+      const options = { service: SERVICE, url, auth: ORDERS, ...LONG_TIMEOUT };
       await using announcing = etcdDiscovery(options);
       await announcing.announce(instance(1));
       await using looking = etcdDiscovery({ ...options, clock: slowClock });
@@ -130,9 +130,9 @@ for (const { name, program } of await etcdVersions()) {
       const tls = { ca: authority.certificateFile, certificate: own.certificateFile, key: own.keyFile, mutual: true };
       const server = await EtcdServer.start(program as Program, { tls });
       onTestFinished(() => server[Symbol.asyncDispose]());
-      const urls = `https://127.0.0.1:${server.port}`;
+      const url = `https://127.0.0.1:${server.port}`;
       const ca = authority.certificate;
-      const options = { service: SERVICE, urls, ...LONG_TIMEOUT };
+      const options = { service: SERVICE, url, ...LONG_TIMEOUT };
       const known = { ...options, tls: async () => ({ ca, cert: client.certificate, key: client.key }) };
       await using announcing = etcdDiscovery(known);
       await announcing.announce(instance(1));
@@ -151,7 +151,7 @@ for (const { name, program } of await etcdVersions()) {
       onTestFinished(() => server[Symbol.asyncDispose]());
       await using discovery = etcdDiscovery({
         service: SERVICE,
-        urls: `http://127.0.0.1:${server.port}`,
+        url: `http://127.0.0.1:${server.port}`,
         clock: slowClock,
       });
       await expect(discovery.lookup()).rejects.toThrow(/http or https/);

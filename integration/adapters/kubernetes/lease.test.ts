@@ -20,7 +20,7 @@ const start = once(() => realServer(programs as NonNullable<typeof programs>).st
 
 const LEASES = "apis/coordination.k8s.io/v1/namespaces";
 /** A server that has just started takes seconds for its first answers. */
-const PATIENT = { ttlMs: IN_TIME_MS, requestTimeoutMs: IN_TIME_MS / 6 };
+const PATIENT = { ttlMs: IN_TIME_MS, timeoutMs: IN_TIME_MS / 6 };
 
 /** A namespace, and what is done there. */
 async function place(onEnd: Cleanup) {

@@ -12,7 +12,7 @@ import { http1Requests } from "../../harness/request-counters.ts";
 import type { KubeApiServer } from "../../harness/servers/kube-apiserver.ts";
 import { type KubernetesPrograms, type RealAccount, type RealServer, realServer } from "./support/real-server.ts";
 
-const TIMES = { inactivityMs: 5_000, requestTimeoutMs: 5_000, watchMs: 4_000 };
+const TIMES = { inactivityMs: 5_000, timeoutMs: 5_000, watchMs: 4_000 };
 
 /** EndpointSlices of a real API server, for the suites that all registries share. */
 export function kubernetesRegistry(programs: KubernetesPrograms): Registry {
@@ -24,7 +24,7 @@ export function kubernetesRegistry(programs: KubernetesPrograms): Registry {
     start: (options) => RunningKubernetes.start(programs, options),
     // The proxy cannot count requests within TLS. Tests that need the number ask the server.
     counter: http1Requests,
-    noticeMs: TIMES.inactivityMs + TIMES.requestTimeoutMs + 1_000,
+    noticeMs: TIMES.inactivityMs + TIMES.timeoutMs + 1_000,
     recoveryMs: 5_000,
     expiryMs: 1_000,
     remembers: true,

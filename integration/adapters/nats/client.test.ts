@@ -27,7 +27,7 @@ async function settingWith(connect: (typeof CLIENTS)[number]["connect"], configu
   onTestFinished(() => server[Symbol.asyncDispose]());
   const client = await connect({ servers: `127.0.0.1:${server.port}`, ...options, reconnectTimeWait: 50 });
   onTestFinished(() => client.close());
-  const short = { gatherMs: 50, settleMs: 10, answerTimeoutMs: 2500, clock: slowClock };
+  const short = { gatherMs: 50, settleMs: 10, timeoutMs: 2500, clock: slowClock };
   const discovery = natsDiscovery({ service: "orders", client, ...short });
   onTestFinished(() => discovery[Symbol.asyncDispose]());
   return { server, client, discovery };

@@ -20,8 +20,8 @@ for (const { name, program } of natsVersions) {
   describe.skipIf(program === undefined)(`a cluster of NATS servers, ${name}`, { concurrent: true }, () => {
     it("forwards announcements, withdrawals and requests between its servers", async ({ onTestFinished }) => {
       const [one, two] = await clusterOf(program, 2, onTestFinished);
-      const there = natsDiscovery({ service: "orders", servers: addressOf(one as NatsServer) });
-      const here = natsDiscovery({ service: "orders", servers: addressOf(two as NatsServer), clock: slowClock });
+      const there = natsDiscovery({ service: "orders", url: addressOf(one as NatsServer) });
+      const here = natsDiscovery({ service: "orders", url: addressOf(two as NatsServer), clock: slowClock });
       for (const discovery of [there, here]) onTestFinished(() => discovery[Symbol.asyncDispose]());
       const early = await there.announce({ host: "10.0.0.1", port: 7337, id: "n1" });
       const seen: string[] = [];
@@ -47,9 +47,9 @@ for (const { name, program } of natsVersions) {
     it("can lose the configured server, because clients know the others from it", async ({ onTestFinished }) => {
       const servers = await clusterOf(program, 3, onTestFinished);
       const [named, ...others] = servers as [NatsServer, NatsServer, NatsServer];
-      const options = { service: "orders", ttlMs: TTL_MS, answerTimeoutMs: 10_000 };
-      const discovery = natsDiscovery({ ...options, servers: addressOf(named) });
-      const elsewhere = natsDiscovery({ ...options, servers: others.map(addressOf) });
+      const options = { service: "orders", ttlMs: TTL_MS, timeoutMs: 10_000 };
+      const discovery = natsDiscovery({ ...options, url: addressOf(named) });
+      const elsewhere = natsDiscovery({ ...options, url: others.map(addressOf) });
       for (const each of [discovery, elsewhere]) onTestFinished(() => each[Symbol.asyncDispose]());
       await elsewhere.announce({ host: "10.0.0.1", port: 7337, id: "n1" });
       const reports: string[] = [];
@@ -77,7 +77,7 @@ for (const { name, program } of natsVersions) {
       await expect.poll(() => performance.now() > until, { timeout: 20 * TTL_MS }).toBe(true);
       expect(seen).toEqual(["n1,n2"]);
       expect(reports).toEqual(["UNAVAILABLE"]);
-      const last = natsDiscovery({ ...options, servers: others.map(addressOf), clock: slowClock });
+      const last = natsDiscovery({ ...options, url: others.map(addressOf), clock: slowClock });
       onTestFinished(() => last[Symbol.asyncDispose]());
       expect((await last.lookup()).map(({ id }) => id).sort()).toEqual(["n1", "n2"]);
       await supervised[Symbol.asyncDispose]?.();

@@ -31,7 +31,7 @@ async function start(more = "") {
 }
 
 function opened(servers: string, more: Partial<NatsDiscoveryOptions> = {}) {
-  const discovery = natsDiscovery({ service: "orders", servers, gatherMs: 50, answerTimeoutMs: NEVER_MS, ...more });
+  const discovery = natsDiscovery({ service: "orders", url: servers, gatherMs: 50, timeoutMs: NEVER_MS, ...more });
   onTestFinished(() => discovery[Symbol.asyncDispose]().catch(() => {}));
   return discovery;
 }
@@ -45,7 +45,7 @@ describe.skipIf(!newNats.program)("a connection to NATS", () => {
     expect(await opened(`localhost:${port}`, { tls }).lookup()).toEqual([]);
   });
 
-  it("has the time of answerTimeoutMs in a lookup", async () => {
+  it("has the time of timeoutMs in a lookup", async () => {
     await using door = await faultProxy({ port: (await start()).port });
     door.delay(20);
     expect(await opened(`127.0.0.1:${door.port}`, { clock: impatient }).lookup()).toEqual([]);

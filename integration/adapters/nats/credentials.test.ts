@@ -23,8 +23,8 @@ async function serverWith(configuration: string): Promise<NatsServer> {
 }
 
 function discoveryAt(server: NatsServer, options: Partial<NatsDiscoveryOptions> = {}, host = "127.0.0.1") {
-  const short = { gatherMs: 50, answerTimeoutMs: 2500, clock: slowClock };
-  const discovery = natsDiscovery({ service: "orders", servers: `${host}:${server.port}`, ...short, ...options });
+  const short = { gatherMs: 50, timeoutMs: 2500, clock: slowClock };
+  const discovery = natsDiscovery({ service: "orders", url: `${host}:${server.port}`, ...short, ...options });
   onTestFinished(() => discovery[Symbol.asyncDispose]());
   return discovery;
 }

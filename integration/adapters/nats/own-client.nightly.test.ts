@@ -14,11 +14,11 @@ const cli = await findServer("nats-client", () =>
 );
 
 if (cli && newNats.program) {
-  refusalTable<{ servers: string | string[]; auth: { user: string; pass: string } }>(
+  refusalTable<{ url: string | string[]; auth: { user: string; pass: string } }>(
     natsRegistry(newNats.name, newNats.program),
     {
-      servers: "servers",
-      client: ({ auth, servers }) =>
+      servers: "url",
+      client: ({ auth, url: servers }) =>
         run([
           cli.path,
           "--no-context",

@@ -9,7 +9,7 @@ const { name, program } = newNats;
 
 if (program) {
   refusalTable<NatsDiscoveryOptions>(natsRegistry(name, program), {
-    servers: "servers",
+    servers: "url",
     badServers: {
       async "accepts the connection and denies the subjects"({ server }, onEnd) {
         const { name, secret } = server.accounts().full;

@@ -75,8 +75,8 @@ class RunningNats extends RunningRegistry implements RegistryServer {
   }
 
   options(service: string, { port, host = "127.0.0.1", account, ca }: Access): NatsDiscoveryOptions {
-    const times = { ttlMs: TTL_MS, answerTimeoutMs: ANSWER_TIMEOUT_MS, settleMs: SETTLE_MS };
-    const shared = { service, servers: `${host}:${port}`, ...times };
+    const times = { ttlMs: TTL_MS, timeoutMs: ANSWER_TIMEOUT_MS, settleMs: SETTLE_MS };
+    const shared = { service, url: `${host}:${port}`, ...times };
     const tls = ca === undefined ? {} : { tls: { ca } };
     if (account === undefined) return { ...shared, ...tls };
     const { name, secret } = typeof account === "function" ? account() : account;

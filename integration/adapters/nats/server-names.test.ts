@@ -12,7 +12,7 @@ import { until } from "../../harness/until.ts";
 import { natsRegistry } from "./registry.ts";
 import { natsVersions } from "./versions.ts";
 
-const TIMES = { ttlMs: 6_000, gatherMs: 500, answerTimeoutMs: 5_000 } as const;
+const TIMES = { ttlMs: 6_000, gatherMs: 500, timeoutMs: 5_000 } as const;
 
 for (const { name, program } of natsVersions) {
   describe.skipIf(program === undefined)(`the certificate of ${name}`, { concurrent: true }, () => {
@@ -29,12 +29,12 @@ for (const { name, program } of natsVersions) {
         `tls { cert_file: "${certificateFile}", key_file: "${keyFile}" }`,
         onTestFinished,
       );
-      const options = { service: "orders", servers: `127.0.0.1:${server.port}`, ...TIMES };
+      const options = { service: "orders", url: `127.0.0.1:${server.port}`, ...TIMES };
       await using discovery = natsDiscovery({ ...options, tls: { ca: authority.certificate } });
       expect(await discovery.lookup()).toEqual([]);
       await using named = natsDiscovery({
         ...options,
-        servers: `localhost:${server.port}`,
+        url: `localhost:${server.port}`,
         tls: { ca: authority.certificate },
       });
       await expect(named.lookup()).rejects.toMatchObject({ code: "MISCONFIGURED" });
@@ -56,8 +56,8 @@ for (const { name, program } of natsVersions) {
       const [one, two] = await Promise.all(routes.map((port) => serverWith(configure(port), onTestFinished)));
       const tls = { ca: authority.certificate };
       const at = ({ port }: NatsServer) => `localhost:${port}`;
-      const discovery = natsDiscovery({ service: "orders", servers: at(one as NatsServer), tls, ...TIMES });
-      const elsewhere = natsDiscovery({ service: "orders", servers: at(two as NatsServer), tls, ...TIMES });
+      const discovery = natsDiscovery({ service: "orders", url: at(one as NatsServer), tls, ...TIMES });
+      const elsewhere = natsDiscovery({ service: "orders", url: at(two as NatsServer), tls, ...TIMES });
       onTestFinished(() => elsewhere[Symbol.asyncDispose]());
       await elsewhere.announce({ host: "10.0.0.1", port: 7337, id: "node-1" });
       const subscriber = new RecordingSubscriber(discovery, natsRegistry(name, program as Program));
@@ -76,7 +76,7 @@ for (const { name, program } of natsVersions) {
 
     it("does not hide the error of a server that allows too few subscriptions", async ({ onTestFinished }) => {
       const server = await serverWith("max_subscriptions: 2", onTestFinished);
-      await using discovery = natsDiscovery({ service: "orders", servers: `127.0.0.1:${server.port}`, ...TIMES });
+      await using discovery = natsDiscovery({ service: "orders", url: `127.0.0.1:${server.port}`, ...TIMES });
       const refusal = { code: "UNAVAILABLE", message: expect.stringContaining("maximum subscriptions exceeded") };
       await expect(discovery.lookup()).rejects.toMatchObject(refusal);
       await expect(discovery.subscribe()[Symbol.asyncIterator]().next()).rejects.toMatchObject(refusal);

@@ -20,7 +20,7 @@ describe.skipIf(program === undefined)("several systems on one NATS server, with
       { service: "orders", prefix: "staging.rollcall" },
     ];
     const discoveries = places.map((place) =>
-      natsDiscovery({ ...place, servers: `127.0.0.1:${server.port}`, gatherMs: 100, clock: slowClock }),
+      natsDiscovery({ ...place, url: `127.0.0.1:${server.port}`, gatherMs: 100, clock: slowClock }),
     );
     for (const discovery of discoveries) onTestFinished(() => discovery[Symbol.asyncDispose]());
     await Promise.all(

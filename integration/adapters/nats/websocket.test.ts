@@ -14,7 +14,7 @@ import { until } from "../../harness/until.ts";
 import { newNats } from "./versions.ts";
 
 const SELF = { host: "10.0.0.7", port: 7337, id: "node-1" };
-const TIMES = { ttlMs: 6_000, gatherMs: 500, answerTimeoutMs: 5_000 } as const;
+const TIMES = { ttlMs: 6_000, gatherMs: 500, timeoutMs: 5_000 } as const;
 
 describe.skipIf(newNats.program === undefined)("a WebSocket to NATS", { concurrent: true }, () => {
   /** @param tls of the WebSocket @param more further lines of the configuration */
@@ -27,7 +27,7 @@ describe.skipIf(newNats.program === undefined)("a WebSocket to NATS", { concurre
   }
 
   const create = (servers: string, more: Partial<NatsDiscoveryOptions> = {}) =>
-    natsDiscovery({ service: "orders", servers, ...TIMES, ...more });
+    natsDiscovery({ service: "orders", url: servers, ...TIMES, ...more });
 
   it("finds nodes that use TCP, and leaves the connections of the program as they are", async ({ onTestFinished }) => {
     const { server, port } = await serverWith(onTestFinished);
@@ -67,7 +67,7 @@ describe.skipIf(newNats.program === undefined)("a WebSocket to NATS", { concurre
       ...{ code: "MISCONFIGURED", message: expect.stringContaining("NODE_EXTRA_CA_CERTS") },
     });
 
-    const options = { service: "orders", servers, ...TIMES };
+    const options = { service: "orders", url: servers, ...TIMES };
     const trusting = { env: { NODE_EXTRA_CA_CERTS: authority.certificateFile }, onEnd: onTestFinished };
     const client = new ClientProcess({ module: "@rollcall/nats", factory: "natsDiscovery", options }, trusting);
     await client.lists([]);

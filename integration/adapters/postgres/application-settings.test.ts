@@ -23,15 +23,15 @@ describe.skipIf(!postgres)("PostgreSQL with the settings of an application", asy
   it("lists nodes and gives leases if the pool parses no values", async ({ onTestFinished }) => {
     const client = new pg.Pool({ connectionString: url, types: { getTypeParser: () => String } });
     onTestFinished(() => client.end());
-    const discovery = discoveryWith({ client });
+    const discovery = discoveryWith({ pool: client });
     await discovery.announce(SELF);
     expect(await discovery.lookup()).toEqual([SELF]);
-    expect((await leaseWith({ client }).acquire("billing", { owner: "a" }))?.token).toBeGreaterThan(0);
+    expect((await leaseWith({ pool: client }).acquire("billing", { owner: "a" }))?.token).toBeGreaterThan(0);
   });
 
   it("leaves a shared client usable after the server has refused a parameter", async () => {
     const client = await clientOf(url);
-    await expect(discoveryWith({ client }).announce({ ...SELF, id: "zero\0" })).rejects.toThrow(/0x00/);
+    await expect(discoveryWith({ pool: client }).announce({ ...SELF, id: "zero\0" })).rejects.toThrow(/0x00/);
     expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
   });
 
@@ -66,7 +66,7 @@ describe.skipIf(!postgres)("PostgreSQL with the settings of an application", asy
 
   it("leaves the commit of a transaction on a shared client synchronous", async () => {
     const client = await clientOf(url);
-    const discovery = discoveryWith({ client });
+    const discovery = discoveryWith({ pool: client });
     await discovery.lookup();
     await client.query("BEGIN");
     await discovery.lookup();

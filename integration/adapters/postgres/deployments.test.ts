@@ -41,16 +41,16 @@ describe.skipIf(!postgres)("a discovery in PostgreSQL", async () => {
   it("can use the pool of the application, and leaves it open", async ({ onTestFinished }) => {
     const client = new pg.Pool({ connectionString: url });
     onTestFinished(() => client.end());
-    const discovery = opened({ client }, onTestFinished);
-    await meet({ client }, { url }, onTestFinished);
+    const discovery = opened({ pool: client }, onTestFinished);
+    await meet({ pool: client }, { url }, onTestFinished);
     await discovery[Symbol.asyncDispose]();
     expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
   });
 
   it("can use the connected client of the application, and leaves it open", async ({ onTestFinished }) => {
     const client = await clientOf(url);
-    const discovery = opened({ client }, onTestFinished);
-    await meet({ client }, { url }, onTestFinished);
+    const discovery = opened({ pool: client }, onTestFinished);
+    await meet({ pool: client }, { url }, onTestFinished);
     await discovery[Symbol.asyncDispose]();
     expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
   });

@@ -69,7 +69,7 @@ describe.skipIf(!postgres)("the error of a discovery in PostgreSQL", async () =>
   });
 
   it("says that the client of the application is not connected", async () => {
-    expect(await outcomes({ client: new pg.Client(server.url()) })).toEqual(both(/^UNAVAILABLE: .*not connected/));
+    expect(await outcomes({ pool: new pg.Client(server.url()) })).toEqual(both(/^UNAVAILABLE: .*not connected/));
   });
 
   it("names the address if there is no server, or another one, or one without TLS", async () => {

@@ -28,7 +28,9 @@ describe.skipIf(!postgres)("a request to PostgreSQL", async () => {
 
   it("leaves the client of the application outside a transaction after an error", async () => {
     const client = await clientOf(url);
-    expect(await outcome(discoveryWith({ client, table: "none", createTable: false }).lookup())).toMatch(/^MISCONF/);
+    expect(await outcome(discoveryWith({ pool: client, table: "none", createTable: false }).lookup())).toMatch(
+      /^MISCONF/,
+    );
     expect(await outcome(client.query("SAVEPOINT outside"))).toMatch(/^25P01/);
   });
 
@@ -36,7 +38,7 @@ describe.skipIf(!postgres)("a request to PostgreSQL", async () => {
     await discoveryWith({ url }).lookup();
     const client = await clientOf(url);
     await client.query("BEGIN; CREATE TABLE uncommitted ()");
-    expect(await discoveryWith({ client }).lookup()).toEqual([]);
+    expect(await discoveryWith({ pool: client }).lookup()).toEqual([]);
     expect(await outcome(admin.query("TABLE uncommitted"))).toMatch(/^42P01/);
   });
 });

@@ -43,13 +43,13 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
   const ways = {
     "without TLS": () => ({ url: `${url}?sslmode=disable` }),
     "with TLS": () => ({ url: `${url}?sslmode=require` }),
-    "with the application's pool": () => ({ client: poolWith({}) }),
-    "with the application's pool and TLS": () => ({ client: poolWith({ ssl }) }),
-    "with a pool that creates its own sockets": () => ({ client: poolWith({ stream: () => new Socket() }) }),
+    "with the application's pool": () => ({ pool: poolWith({}) }),
+    "with the application's pool and TLS": () => ({ pool: poolWith({ ssl }) }),
+    "with a pool that creates its own sockets": () => ({ pool: poolWith({ stream: () => new Socket() }) }),
     ...(pooler && {
       "through PgBouncer": () => ({ url: server.url(ADMIN, pooler.port) }),
       "with a pool through PgBouncer": () => ({
-        client: poolWith({ connectionString: server.url(ADMIN, pooler.port) }),
+        pool: poolWith({ connectionString: server.url(ADMIN, pooler.port) }),
       }),
     }),
   };
@@ -95,12 +95,12 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
 
   it("frees the application's client, and leaves its settings and channels as they were", async () => {
     const client = await connected();
-    const discovery = discoveryWith({ client, timeoutMs: 500 });
+    const discovery = discoveryWith({ pool: client, timeoutMs: 500 });
     const state = async () => {
       const text = "SELECT current_setting('statement_timeout') AS timeout, count(*)::int FROM pg_listening_channels()";
       return (await client.query(text)).rows;
     };
-    for await (const _ of discoveryWith({ client }).subscribe()) break;
+    for await (const _ of discoveryWith({ pool: client }).subscribe()) break;
     await expect.poll(state).toEqual([{ timeout: "0", count: 0 }]);
     await lockTables();
     expect(await outcome(discovery.lookup())).toMatch(/^TIMED_OUT: .*locks on the table/);
@@ -110,7 +110,7 @@ describe.skipIf(!postgres)("a client of PostgreSQL that gives up", async () => {
   it("does not fill the queue of the application's pool", async () => {
     const client = poolWith({ max: 1 });
     const occupied = await client.connect();
-    const lease = leaseWith({ client, timeoutMs: 20 });
+    const lease = leaseWith({ pool: client, timeoutMs: 20 });
     const outcomes: string[] = [];
     for (let round = 0; round < 4; round++) outcomes.push(await outcome(lease.check?.()));
     const queued = client.waitingCount;

@@ -47,7 +47,7 @@ describe.skipIf(!postgres)("a lease in PostgreSQL", async () => {
   it("occupies no connection of the application's pool while it is held", async () => {
     const client = new pg.Pool({ connectionString: server.url(), max: 1 });
     onTestFinished(() => client.end());
-    const lease = opened({ client, table: "own_pool" });
+    const lease = opened({ pool: client, table: "own_pool" });
     for (const key of ["billing", "mail", "reports"]) expect(await lease.acquire(key, { owner: "a" })).toBeDefined();
     expect((await client.query("SELECT 1 AS one")).rows).toEqual([{ one: 1 }]);
     await lease[Symbol.asyncDispose]();

@@ -36,8 +36,8 @@ describe.skipIf(!postgres)("PostgreSQL in an application that has replaced all p
 
   it.each([
     ["a URL", async () => ({ url: `${url}?target_session_attrs=read-write` })],
-    ["a pool", async () => ({ client: pool() })],
-    ["a client", async () => ({ client: await clientOf(url) })],
+    ["a pool", async () => ({ pool: pool() })],
+    ["a client", async () => ({ pool: await clientOf(url) })],
   ])("lists nodes and gives leases through %s", async (key, connect) => {
     const options = await connect();
     const discovery = discoveryWith(options);

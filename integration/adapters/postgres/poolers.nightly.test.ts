@@ -142,7 +142,7 @@ describe.skipIf(!postgres)("PostgreSQL", async () => {
       });
 
       it.each(["client", "url"])("serves values and leases with %s", async (kind) => {
-        const lease = leaseWith(kind === "url" ? { url } : { client: await clientOf(url) });
+        const lease = leaseWith(kind === "url" ? { url } : { pool: await clientOf(url) });
         const version = await lease.values?.replace(`value of ${kind}`, "first", { version: undefined });
         expect(await lease.values?.read(`value of ${kind}`)).toEqual({ value: "first", version });
         const held = await lease.acquire(kind, { owner: "a" });
@@ -153,7 +153,7 @@ describe.skipIf(!postgres)("PostgreSQL", async () => {
 
       it("serves a client whose process id could be that of any server", async () => {
         const client = Object.assign(await clientOf(url), { processID: 1 });
-        expect(await discoveryWith({ client }).lookup()).toEqual([]);
+        expect(await discoveryWith({ pool: client }).lookup()).toEqual([]);
       });
 
       it("tells a subscription of an announcement", async ({ onTestFinished }) => {

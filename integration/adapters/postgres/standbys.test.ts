@@ -38,7 +38,7 @@ describe.skipIf(!postgres)("with a synchronous standby that is unavailable", asy
 
   it.each(["url", "client"])("a lease with %s gives no key if the wait is cancelled", async (kind) => {
     const url = server.url();
-    const lease = leaseWith(kind === "url" ? { url } : { client: await clientOf(url) });
+    const lease = leaseWith(kind === "url" ? { url } : { pool: await clientOf(url) });
     expect(await cancelled(lease.acquire(kind, { owner: "a" }))).toMatch(CANCELLED);
     // The lease gives the key back.
     await cancelled(undefined);

@@ -30,8 +30,8 @@ const registries = [
     name: "etcd",
     program: etcd,
     start: () => EtcdServer.start(etcd as Program),
-    discovery: (urls: string, more: Access = {}) => etcdDiscovery({ service, urls, ...more }),
-    lease: (urls: string, more: Access = {}) => etcdLease({ service, urls, ttlMs: 60_000, ...more }),
+    discovery: (url: string, more: Access = {}) => etcdDiscovery({ service, url, ...more }),
+    lease: (url: string, more: Access = {}) => etcdLease({ service, url, ttlMs: 60_000, ...more }),
     async leftOn(port: number) {
       const client = new EtcdClient(port);
       return (await client.etcd3.leaseClient.leaseLeases().finally(() => client.close())).leases;
@@ -118,7 +118,7 @@ describe("a time-out in the options", () => {
   it.skipIf(!etcd)("lets a lookup in etcd take longer than the default of discoveries", async () => {
     await using server = await EtcdServer.start(etcd as Program);
     await using door = await faultProxy({ port: server.port });
-    await using ours = etcdDiscovery({ service, urls: `http://127.0.0.1:${door.port}`, requestTimeoutMs: 30_000 });
+    await using ours = etcdDiscovery({ service, url: `http://127.0.0.1:${door.port}`, timeoutMs: 30_000 });
     door.delay(1_700);
     expect(await ours.lookup()).toEqual([]);
   });
@@ -129,7 +129,7 @@ describe("a time-out in the options", () => {
     await using toEtcd = await faultProxy({ port: etcdServer.port });
     await using toConsul = await faultProxy({ port: consulServer.port });
     const shared = { service, ttlMs: 60_000 };
-    await using a = etcdLease({ ...shared, urls: `http://127.0.0.1:${toEtcd.port}`, requestTimeoutMs: 14_000 });
+    await using a = etcdLease({ ...shared, url: `http://127.0.0.1:${toEtcd.port}`, timeoutMs: 14_000 });
     await using b = consulLease({ ...shared, url: `http://127.0.0.1:${toConsul.port}`, timeoutMs: 14_000 });
     for (const door of [toEtcd, toConsul]) door.stall();
     const checking = Promise.allSettled([a.check?.(), b.check?.()]);

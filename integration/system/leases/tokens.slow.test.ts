@@ -36,7 +36,7 @@ describe("tokens grow", { concurrent: true }, () => {
     const folder = temporaryFolder("backup", onTestFinished);
     const [data, backup] = [join(folder, "data"), join(folder, "backup")];
     await using server = await EtcdServer.start(etcd as Program, { flags: ["--data-dir", data] });
-    await using lease = etcdLease({ service, urls: `http://127.0.0.1:${server.port}` });
+    await using lease = etcdLease({ service, url: `http://127.0.0.1:${server.port}` });
     const tokens = await tokensOf(lease, 1);
     await cp(data, backup, { recursive: true });
     tokens.push(...(await tokensOf(lease, 10)));
@@ -57,23 +57,24 @@ describe("tokens grow", { concurrent: true }, () => {
     expectGrowing([...tokens, ...(await tokensOf(lease, 1))]);
   });
 
-  it.skipIf(!consul)("after a restore, also for a node that counts them as older nodes do", async () => {
-    await using server = await ConsulServer.start(consul as Program, { remembers: true });
-    await using older = consulLease({ service, url: server.url, tokens: "count" });
-    await using lease = consulLease({ service, url: server.url });
-    const tokens = await tokensOf(older, 1);
-    const body = await (await fetch(`${server.url}/v1/snapshot`)).arrayBuffer();
-    tokens.push(...(await tokensOf(lease, 2)));
-    expect(tokens).toEqual([1, 2, 3]);
-    expect((await fetch(`${server.url}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
-    expectGrowing([...tokens, ...(await tokensOf(lease, 1)), ...(await tokensOf(older, 1))]);
+  it.skipIf(!etcd || !consul)("above the count of acquisitions, for a key without a record of its token", async () => {
+    await using etcdServer = await EtcdServer.start(etcd as Program);
+    await using consulServer = await ConsulServer.start(consul as Program);
+    // This clock is so far behind that it contributes nothing to a token.
+    const shared = { service, clock: { ...systemClock, wallTime: () => 0 } };
+    await using a = etcdLease({ ...shared, url: `http://127.0.0.1:${etcdServer.port}` });
+    await using b = consulLease({ ...shared, url: consulServer.url });
+    for (const lease of [a, b]) {
+      await tokensOf(lease, 3);
+      expect((await lease.acquire("shipping", { owner: "a" }))?.token).toBe(4);
+    }
   });
 
   it.skipIf(!etcd || !consul || !postgres)("from each registry to each other one", async () => {
     await using etcdServer = await EtcdServer.start(etcd as Program);
     await using consulServer = await ConsulServer.start(consul as Program);
     await using postgresServer = await PostgresServer.start(postgres as NonNullable<typeof postgres>);
-    await using a = etcdLease({ service, urls: `http://127.0.0.1:${etcdServer.port}` });
+    await using a = etcdLease({ service, url: `http://127.0.0.1:${etcdServer.port}` });
     await using b = consulLease({ service, url: consulServer.url });
     await using c = postgresLease({ service, url: postgresServer.url() });
     await using memory = inMemoryLease();
@@ -87,7 +88,7 @@ describe("tokens grow", { concurrent: true }, () => {
     await using consulServer = await ConsulServer.start(consul as Program);
     let wallMs = wallTime(systemClock);
     const shared = { service, clock: { ...systemClock, wallTime: () => wallMs }, ttlMs: 60_000 };
-    await using a = etcdLease({ ...shared, urls: `http://127.0.0.1:${etcdServer.port}` });
+    await using a = etcdLease({ ...shared, url: `http://127.0.0.1:${etcdServer.port}` });
     await using b = consulLease({ ...shared, url: consulServer.url });
     // So many that some share the record of their last token.
     const keys = Array.from({ length: 40 }, (_, index) => `key-${index}`);

@@ -4,11 +4,10 @@
  * @packageDocumentation
  */
 export {
-  ANNOUNCE_SERVER_DEFAULTS,
   type AnnouncedServer,
   type AnnounceServerOptions,
   announceServer,
   type GrpcServer,
 } from "./announce-server.js";
 export type { GrpcModule } from "./grpc-module.js";
-export { RESOLVER_DEFAULTS, type ResolverOptions, registerResolver } from "./register-resolver.js";
+export { type ResolverOptions, registerResolver } from "./register-resolver.js";

@@ -23,7 +23,7 @@ export class World {
   }
 
   discovery(options: Partial<DnsDiscoveryOptions> = {}) {
-    const all = { name: SERVICE, servers: [SERVER], clock: this.clock, random: seededRandom(1), ...options };
+    const all = { name: SERVICE, url: [SERVER], clock: this.clock, random: seededRandom(1), ...options };
     return createDiscovery(all, this.servers.transport);
   }
 

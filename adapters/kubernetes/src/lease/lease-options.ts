@@ -1,6 +1,6 @@
-import { type OptionRules, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, aliasedDefaults, readAliasedOptions } from "@rollcall/core/adapter";
-import { ALIASES, type Current, type KubernetesDiscoveryOptions, milliseconds, RULES } from "../options.js";
+import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
+import { ADAPTER_RULES } from "@rollcall/core/adapter";
+import { type KubernetesDiscoveryOptions, milliseconds, RULES } from "../options.js";
 
 type Shared = "clock" | "context" | "kubeconfig" | "namespace" | "random" | "serviceAccountPath";
 
@@ -15,27 +15,22 @@ export interface KubernetesLeaseOptions extends Pick<KubernetesDiscoveryOptions,
    * if that is less.
    */
   readonly timeoutMs?: number;
-  /** Older name of `timeoutMs`. */
-  readonly requestTimeoutMs?: number;
 }
 
 /** What is used for options that are not given; durations in milliseconds. */
-export const KUBERNETES_LEASE_DEFAULTS = aliasedDefaults(
-  {
-    serviceAccountPath: "/var/run/secrets/kubernetes.io/serviceaccount",
-    ttlMs: 15_000,
-    timeoutMs: 2_500,
-  },
-  ALIASES,
-);
+export const KUBERNETES_LEASE_DEFAULTS = Object.freeze({
+  serviceAccountPath: "/var/run/secrets/kubernetes.io/serviceaccount",
+  ttlMs: 15_000,
+  timeoutMs: 2_500,
+});
 
 export type CheckedLeaseOptions = Omit<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS> &
-  Current<Required<Pick<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS>>>;
+  Required<Pick<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS>>;
 
 const OWNER = "kubernetesLease";
 
 const { context, kubeconfig, namespace, serviceAccountPath, service, timeoutMs } = RULES;
-const LEASE_RULES: OptionRules<Current<KubernetesLeaseOptions>> = {
+const LEASE_RULES: OptionRules<KubernetesLeaseOptions> = {
   ...ADAPTER_RULES,
   context,
   kubeconfig,
@@ -48,11 +43,10 @@ const LEASE_RULES: OptionRules<Current<KubernetesLeaseOptions>> = {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
 export function checkLeaseOptions(options: KubernetesLeaseOptions): CheckedLeaseOptions {
-  const checked = readAliasedOptions(OWNER, options, LEASE_RULES, KUBERNETES_LEASE_DEFAULTS, ALIASES);
+  const checked = readOptions(OWNER, options, LEASE_RULES, KUBERNETES_LEASE_DEFAULTS);
   const longestMs = checked.ttlMs / 6;
-  const name = options.requestTimeoutMs === undefined ? "timeoutMs" : "requestTimeoutMs";
-  const timeoutMs = options[name] ?? Math.min(checked.timeoutMs, longestMs);
+  const timeoutMs = options.timeoutMs ?? Math.min(checked.timeoutMs, longestMs);
   const what = `at most a sixth of ttlMs (${checked.ttlMs})`;
-  requireOption(OWNER, name, timeoutMs <= longestMs, what);
+  requireOption(OWNER, "timeoutMs", timeoutMs <= longestMs, what);
   return { ...checked, timeoutMs };
 }

@@ -5,16 +5,10 @@ import {
   type OptionRules,
   optionRule,
   parseEndpoint,
+  readOptions,
   requireOption,
 } from "@rollcall/core";
-import {
-  ADAPTER_RULES,
-  type AdapterOptions,
-  aliasedDefaults,
-  readAliasedOptions,
-  refuseWithClient,
-  strayCharactersOf,
-} from "@rollcall/core/adapter";
+import { ADAPTER_RULES, type AdapterOptions, refuseWithClient, strayCharactersOf } from "@rollcall/core/adapter";
 import { isAuth, type NatsAuth } from "../bus/auth.js";
 import type { NatsClient } from "../bus/bus.js";
 import { isWebSocket } from "../bus/open-client.js";
@@ -41,8 +35,6 @@ export interface NatsDiscoveryOptions extends AdapterOptions {
    * Default `127.0.0.1:4222`.
    */
   readonly url?: string | readonly string[];
-  /** Older name of `url`. */
-  readonly servers?: string | readonly string[];
   /**
    * Credentials for the server: `{ user, pass }`, `{ token }`, `{ nkey }` with the seed, `{ creds }` with the content
    * of a credentials file, or `{ credsFile }` with its path. A secret may be a function, which has to return within 30
@@ -79,8 +71,6 @@ export interface NatsDiscoveryOptions extends AdapterOptions {
    * next server by this time. Default 2,000.
    */
   readonly timeoutMs?: number;
-  /** Older name of `timeoutMs`. */
-  readonly answerTimeoutMs?: number;
   /**
    * Maximum number of instances in a listing. The adapter leaves out further instances, and reports that. Default
    * 4,096.
@@ -88,27 +78,21 @@ export interface NatsDiscoveryOptions extends AdapterOptions {
   readonly maxInstances?: number;
 }
 
-const ALIASES = { servers: "url", answerTimeoutMs: "timeoutMs" } as const;
-type Alias = keyof typeof ALIASES;
-
 /** What is used for options that are not given. */
-export const NATS_DEFAULTS = aliasedDefaults(
-  {
-    prefix: "rollcall",
-    url: "127.0.0.1:4222",
-    ttlMs: 15_000,
-    gatherMs: 1000,
-    settleMs: 100,
-    timeoutMs: 2000,
-    maxInstances: 4096,
-  },
-  ALIASES,
-);
+export const NATS_DEFAULTS = Object.freeze({
+  prefix: "rollcall",
+  url: "127.0.0.1:4222",
+  ttlMs: 15_000,
+  gatherMs: 1000,
+  settleMs: 100,
+  timeoutMs: 2000,
+  maxInstances: 4096,
+});
 
 type Timing = "ttlMs" | "gatherMs" | "settleMs" | "timeoutMs" | "maxInstances";
 
 /** Options with the defaults filled in. */
-export type CheckedOptions = Omit<NatsDiscoveryOptions, Timing | Alias | "url" | "prefix"> & {
+export type CheckedOptions = Omit<NatsDiscoveryOptions, Timing | "url" | "prefix"> & {
   readonly [Name in Timing]: number;
 } & { readonly prefix: string; readonly servers: readonly string[] };
 
@@ -117,7 +101,7 @@ const MAX_GATHER_MS = 2999;
 const OWNER = "natsDiscovery";
 const words: OptionRule = { what: "letters, digits, - and _, in words with dots between", holds: isSubjectPart };
 
-const RULES: OptionRules<Omit<NatsDiscoveryOptions, Alias>> = {
+const RULES: OptionRules<NatsDiscoveryOptions> = {
   service: { ...words, isRequired: true },
   prefix: words,
   url: {
@@ -143,20 +127,15 @@ const RULES: OptionRules<Omit<NatsDiscoveryOptions, Alias>> = {
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option, and never with what may be a secret */
 export function checkOptions(options: NatsDiscoveryOptions): CheckedOptions {
-  const { url, ...checked } = readAliasedOptions(OWNER, options, RULES, NATS_DEFAULTS, ALIASES);
-  refuseWithClient(OWNER, options, ["url", "servers", "auth", "tls"]);
+  const { url, ...checked } = readOptions(OWNER, options, RULES, NATS_DEFAULTS);
+  refuseWithClient(OWNER, options, ["url", "auth", "tls"]);
   const servers = readServers(url) as string[];
   const overWebSocket = servers.filter(isWebSocket);
   const isUniform = [0, servers.length].includes(overWebSocket.length);
-  requireOption(
-    OWNER,
-    options.servers === undefined ? "url" : "servers",
-    isUniform,
-    "either all ws:// and wss://, or none",
-  );
+  requireOption(OWNER, "url", isUniform, "either all ws:// and wss://, or none");
   const isLeftOut = overWebSocket.length === 0 || options.tls === undefined;
   requireOption(OWNER, "tls", isLeftOut, "left out with ws:// and wss://, which use the CAs of Node.js");
-  const isDefault = (options.url ?? options.servers) === undefined;
+  const isDefault = options.url === undefined;
   if (checked.client === undefined) warnOfVariables({ auth: checked.auth, isDefault, servers, tls: checked.tls });
   return { ...checked, servers };
 }

@@ -1,5 +1,5 @@
-import { DiscoveryError, type OptionRules, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, readAliasedOptions } from "@rollcall/core/adapter";
+import { DiscoveryError, type OptionRules, readOptions } from "@rollcall/core";
+import { ADAPTER_RULES } from "@rollcall/core/adapter";
 import type { BackendContext } from "@rollcall/core/backend";
 import {
   type DefinedStore,
@@ -41,8 +41,6 @@ export interface PostgresStoreOptions extends PostgresStoreTables, Pick<Postgres
    * none.
    */
   readonly pool?: PostgresClient;
-  /** Another name of `pool`. */
-  readonly client?: PostgresClient;
   /** Whether the store creates its two tables if both are missing at its first request. Default `true`. */
   readonly createTable?: boolean;
   /**
@@ -67,14 +65,14 @@ const OWNER = "postgresStore";
 /** The most requests at a time. */
 const REQUESTS = { actors: 5, locks: 3, tenures: 3 };
 
-const STORE_RULES: OptionRules<Omit<PostgresStoreOptions, "client">> = {
+const STORE_RULES: OptionRules<PostgresStoreOptions> = {
   url: RULES.url,
   password: RULES.password,
   tls: RULES.tls,
   pool: {
     // A single client does not connect again, and could be in a transaction of the application.
     what: "a Pool of the package pg, not a Client",
-    holds: (value) => RULES.client.holds(value) && "totalCount" in Object(value),
+    holds: (value) => RULES.pool.holds(value) && "totalCount" in Object(value),
     isSecret: true,
   },
   schema: RULES.schema,
@@ -107,16 +105,13 @@ export function storeOn(
   command?: { readonly acceptsReplica: boolean },
   node?: BackendContext,
 ): DefinedStore {
-  const checked = readAliasedOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS, { client: "pool" });
+  const checked = readOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS);
   const acceptsReplica = command?.acceptsReplica ?? false;
   const { pool, schema, tablePrefix, timeoutMs } = checked;
-  for (const name of ["url", "password", "tls"] as const) {
-    requireOption(OWNER, name, !pool || options[name] === undefined, "left out with pool: give it to that pool");
-  }
   const tables = storeTables(checked);
   const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
-  const found = serverOf(OWNER, options, { ...checked, service, ...(pool && { client: pool }) }, tables);
-  const server = { ...found, node, isOfCommand: command !== undefined, ...(pool && { address: "the option pool" }) };
+  const found = serverOf(OWNER, options, { ...checked, service }, tables);
+  const server = { ...found, node, isOfCommand: command !== undefined };
   const connections = shared ?? new Connections();
   connections.limitTo(server, shared ? 1 : 0);
   const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, "records", REQUESTS.actors, connections);

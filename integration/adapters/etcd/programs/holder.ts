@@ -2,8 +2,8 @@
 import { setImmediate } from "node:timers/promises";
 import { etcdLease } from "@rollcall/etcd";
 
-const [urls = "", ttlMs] = process.argv.slice(2);
-const lease = etcdLease({ service: "orders", urls, ttlMs: Number(ttlMs) });
+const [url = "", ttlMs] = process.argv.slice(2);
+const lease = etcdLease({ service: "orders", url, ttlMs: Number(ttlMs) });
 const held = await lease.acquire("billing", { owner: "stopped" });
 if (!held) throw new Error("The key is not free.");
 console.log("acquired");

@@ -212,7 +212,7 @@ export function behaviour(start: () => Promise<ApiServer>): void {
     it("is replaced if it receives no more data, and the listing stays", async ({ onTestFinished }) => {
       const fixture = await RegistryFixture.begin(await start(), onTestFinished);
       await fixture.create(SLICES, slice("orders", "one", { endpoints: [endpoint(1)] }));
-      const subscriber = await fixture.follow({ inactivityMs: 1_000, requestTimeoutMs: 1_000 });
+      const subscriber = await fixture.follow({ inactivityMs: 1_000, timeoutMs: 1_000 });
       await subscriber.lists("10.1.0.1");
       fixture.proxy.hold();
       expect((await subscriber.fails()).code).toBe("TIMED_OUT");

@@ -13,7 +13,7 @@ const CANNOT_ANNOUNCE = {
 } as const;
 
 /** A silent server is noticed soon. */
-const SHORT = { inactivityMs: 2_000, requestTimeoutMs: 3_000 } as const;
+const SHORT = { inactivityMs: 2_000, timeoutMs: 3_000 } as const;
 
 /** The EndpointSlices of a service, one for each instance. */
 export function slicesHarness(start: () => Promise<ApiServer>, onEnd: Cleanup): ConformanceHarness {

@@ -66,7 +66,7 @@ function nameServer({ env, programs }: Dnsmasq): Start {
       new Child([programs.dnsmasq, ...flags, ...records], { ...site.machine(SERVER).processOptions, env });
     let child = launch();
     return {
-      options: { name, servers: [addressOf(SERVER)] },
+      options: { name, url: [addressOf(SERVER)] },
       server: { kill: () => child.kill(), start: () => (child = launch()) },
     };
   };

@@ -153,8 +153,7 @@ describe("the URL of an application", () => {
     ["consul://h/orders?lease.ttlMs=20000", "http://h:8500 orders"],
     ["ws://h:8080/orders", "ws://h:8080 rollcall orders"],
     ["etcd:orders?url=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
-    ["etcd:orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
-    ["etcd:orders?urls=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
+    ["etcd:orders?url=https://a:2379,https://b:2379", "https://a:2379,https://b:2379 rollcall orders"],
     ["consul:orders?url=https://h&token=hunter2&datacenter=dc2", "https://h dc2 orders"],
   ])("%s leads to %s", async (where, source) => {
     expect(await sourceOf(where)).toBe(source);
@@ -204,8 +203,8 @@ describe("a password that is not encoded", () => {
 
   it.each([
     ["consul", { url: "http://localhost:4711/9Aq@127.0.0.1:1" }],
-    ["etcd", { urls: "http://localhost:4711/9Aq@127.0.0.1:1" }],
-    ["nats", { servers: "ws://localhost:4711/9Aq@127.0.0.1:1" }],
+    ["etcd", { url: "http://localhost:4711/9Aq@127.0.0.1:1" }],
+    ["nats", { url: "ws://localhost:4711/9Aq@127.0.0.1:1" }],
     ["postgres", { url: "postgres://localhost:4711/9Aq@127.0.0.1:1/shop" }],
     ["postgres", { url: "postgres://localhost:4711?9Aq@127.0.0.1:1/shop" }],
     ["redis", { url: "redis://localhost:4711#9Aq@127.0.0.1:1" }],

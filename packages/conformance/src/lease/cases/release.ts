@@ -145,8 +145,8 @@ export const release = group("release", (it) => {
       };
       // Other doors can only stall.
       for (const door of doors) await door.stall();
-      const tcpDoors = doors.filter((door) => door instanceof FaultProxy);
-      const left = await inBlackHole(tcpDoors, () => leftovers(use, CONNECTING_MS));
+      const proxies = doors.filter((door) => door instanceof FaultProxy);
+      const left = await inBlackHole(proxies, () => leftovers(use, CONNECTING_MS));
       check(left === "", `still open after dispose: ${left}. Destroy sockets that are still connecting.`);
     },
   );
