@@ -1,6 +1,7 @@
 import { readdirSync } from "node:fs";
 import { mdnsDiscovery } from "@rollcall/mdns";
 import { describe, expect, it } from "vitest";
+import { pauseProcess } from "../../harness/processes/pause.ts";
 import { until } from "../../harness/until.ts";
 import { type DemoEvent, DemoRun, groupIsEmpty } from "./support/demo-run.ts";
 
@@ -95,7 +96,7 @@ describe("the demonstration with --keep", () => {
     await using demo = new DemoRun(["--json", "--keep", "--discovery", "file", "--step-timeout", "3600"]);
     await demo.until(staysUp);
     // A stopped process cannot leave, so the shutdown would never end.
-    process.kill(demo.survivors[0] as number, "SIGSTOP");
+    pauseProcess(demo.survivors[0] as number);
     demo.signalGroup("SIGINT");
     await demo.until(({ event, step }) => event === "step" && step === 8);
     let over = false;

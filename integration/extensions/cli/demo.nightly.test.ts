@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { pauseProcess } from "../../harness/processes/pause.ts";
 import { DemoRun } from "./support/demo-run.ts";
 import { expectWholeScenario } from "./support/scenario.ts";
 
@@ -48,7 +49,7 @@ describe("the demonstration fails, with code 1 and a reason,", () => {
   it("if a process does not respond", async () => {
     await using demo = new DemoRun(["--json", "--step-timeout", "10"]);
     const { pid, node } = await demo.until(({ event }) => event === "listening");
-    process.kill(pid as number, "SIGSTOP");
+    pauseProcess(pid as number);
     expect(await demo.exited).toEqual({ code: 1, signal: null });
     const failed = demo.events.find(({ event }) => event === "step-failed");
     expect(failed?.afterMs).toBeGreaterThanOrEqual(10_000);

@@ -4,6 +4,7 @@ import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
+import { pauseProcess } from "../../harness/processes/pause.ts";
 import { accessibilityProblems, Browser, type Chromium, findChromium } from "../management/page/support/browser.ts";
 import { DemoRun } from "./support/demo-run.ts";
 
@@ -118,7 +119,7 @@ describe.skipIf(chromium === undefined)("rollcall demo rooms", () => {
     // After a kill, a room can be back before a page has asked for it. A paused room stays away until a page shows that.
     const home = await homeOf(ada.page);
     const { page: elsewhere } = home === first ? bo : ada;
-    process.kill(pidOf(demo, home), "SIGSTOP");
+    pauseProcess(pidOf(demo, home));
     try {
       await expect.poll(() => elsewhere.locator("#home").textContent()).toBe("moving…");
       await takePictures(elsewhere, "moving");

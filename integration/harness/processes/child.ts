@@ -5,6 +5,7 @@ import type { Readable } from "node:stream";
 import type { Cleanup } from "../cleanup.ts";
 import { which } from "../servers/run.ts";
 import { IN_TIME_MS, WaitTimeoutError } from "../timeouts.ts";
+import { pauseProcess } from "./pause.ts";
 
 /** How many of the last lines an error shows. */
 const SHOWN_LINES = 100;
@@ -130,9 +131,11 @@ export class Child {
     }
   }
 
-  /** Has no effect after the process has ended. */
+  /** Has no effect after the process has ended. With SIGSTOP, it returns when the process has stopped. */
   signal(signal: NodeJS.Signals): void {
-    this.subprocess.kill(signal);
+    const isRunning = this.subprocess.exitCode === null && this.subprocess.signalCode === null;
+    if (signal === "SIGSTOP" && isRunning) pauseProcess(this.pid);
+    else this.subprocess.kill(signal);
   }
 
   /** Sends a signal to all processes of its group, as Ctrl-C does. Needs `isGroup`. */

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { chmod, chown, copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort } from "../ports.ts";
+import { pauseProcess } from "../processes/pause.ts";
 import type { FindProgramOptions } from "./find-program.ts";
 import { findProgramSet, type ProgramSet } from "./install/debian-server.ts";
 import { run } from "./run.ts";
@@ -126,7 +127,7 @@ export class PostgresServer implements AsyncDisposable {
   pause(): void {
     this.#process.pause();
     this.#paused = childrenOf(this.#process.pid);
-    for (const child of this.#paused) process.kill(child, "SIGSTOP");
+    for (const child of this.#paused) pauseProcess(child);
   }
 
   resume(): void {
