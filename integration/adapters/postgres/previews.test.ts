@@ -97,7 +97,7 @@ describe.skipIf(!postgres)("a URL of PostgreSQL that names a schema", async () =
     expect(warnings).toEqual([]);
   });
 
-  it.each(FORMS)("with %s uses tables without a comment as before, with one warning", async (query) => {
+  it.each(FORMS)("with %s uses tables without a comment, with one warning", async (query) => {
     const production = await database("");
     await removeComments(production);
     const url = `${production.url}?${query}`;

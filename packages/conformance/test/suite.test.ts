@@ -62,7 +62,7 @@ describe("a case with a missing capability", () => {
     expect(run).not.toContain("listings contain the registered ids");
   });
 
-  it("is skipped with advice if harnesses of the first release do not have it", async () => {
+  it("is skipped with advice if it is the door, which a fixture may leave out", async () => {
     const { name, open } = registryHarness();
     const skipped: string[] = [];
     const cases = new Map<string, (test: object) => unknown>();

@@ -4,7 +4,7 @@ import { type OptionValues, UsageError } from "../command-line/command.js";
 import { addTo, headerLine, noTotals, recordLine, trailerLine } from "./file/export-format.js";
 import { openOutput } from "./file/export-output.js";
 import { Findings } from "./records/copy.js";
-import { describeId, isPages, pagesOf, readSystem, readTypes } from "./records/stored-form.js";
+import { describeId, isPages, readSystem, readTypes } from "./records/stored-form.js";
 import { hasSends } from "./sections/sections.js";
 import { withPages } from "./sections/with-pages.js";
 import type { Session } from "./session.js";
@@ -34,10 +34,7 @@ async function runExport(session: Session, options: ExportOptions): Promise<void
     progress.say(`${records.name} has no method read. The export claims the records, which restarts running actors.`);
   }
   const isWhole = options.types === undefined;
-  // Earlier releases import only the pages that the header lists.
-  const pages: string[] = [];
-  for (const type of types.map(pagesOf)) if (await records.has(`${system}/${type}`)) pages.push(type);
-  await output.write(headerLine({ system, types: [...types, ...pages], isWhole }, new Date()));
+  await output.write(headerLine({ system, types, isWhole }, new Date()));
   const [incomplete, sending] = [new Findings(), new Findings()];
   const onMissing = (record: RecordId, page: RecordId) => {
     if (options.allowsMissingPages) return incomplete.add(record);

@@ -9,7 +9,7 @@ const SWALLOWED_SECRET = /^(?!\w+:\/\/).*[?;,#\s][\w.]*(token|pass|password|secr
 /** `any` reads `true` and `false` as booleans, and all else as a string. */
 type Type = UrlOptionType | "any" | "string";
 
-/** How URLs are read for a description without `optionTypes`. Plugins rely on this, so the table never changes. */
+/** How URLs are read for a description without `optionTypes`. The name of an option then decides its type. */
 const UNDECLARED: readonly [RegExp, Type][] = [
   [/Ms$|(^|\.)(defaultPort|maxBytes|maxInstances|ndots|port)$/, "number"],
   [/(^|\.)(interfaces|searchDomains|servers|urls)$/, "list"],

@@ -12,7 +12,7 @@ export function readProxyLogin(env: Readonly<Record<string, string | undefined>>
   throw new UsageError(`${PROXY_VARIABLE} has to be "user:password" or "Bearer <token>"`);
 }
 
-/** The headers with the credentials. Older nodes read the token only from `Authorization`. */
+/** The headers with the credentials. The token also has a header of its own, because a proxy can need `Authorization`. */
 export function loginHeaders(token: string | undefined, proxyLogin: string | undefined): Record<string, string> {
   const authorization = proxyLogin ?? (token && `Bearer ${token}`);
   return { ...(authorization && { authorization }), ...(token && { "x-rollcall-token": token }) };

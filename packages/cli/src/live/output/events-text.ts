@@ -45,9 +45,7 @@ function sentence(event: LiveEvent, paint: Palette): string | undefined {
     }
     case "membership": {
       if (event.from === event.to) return undefined;
-      // Older nodes report no cause.
-      if (event.to === "down" && (event.cause === "left" || event.from === "leaving"))
-        return `${event.member.address} has left`;
+      if (event.to === "down" && event.cause === "left") return `${event.member.address} has left`;
       const text = `${event.member.address} ${STATUSES[event.to]}`;
       return event.to === "down" ? paint("red", text) : event.to === "up" ? paint("green", text) : text;
     }

@@ -82,6 +82,7 @@ export class ExportFile {
           const fields = parseLine(text);
           if (part === "header") {
             const { isWhole, system, types } = readHeader(fields);
+            // The pages of a type belong to it, whether or not the header lists them.
             const all = types.flatMap((type) => (isPages(type) ? type : [type, pagesOf(type)]));
             [this.system, this.types, this.isWhole] = [this.system || system, new Set(all), isWhole];
             part = "records";
