@@ -9,6 +9,7 @@ export default {
   // `check-dependencies.ts` checks those of the sources. Tests may use all that is installed.
   ignoreDependencies: [
     "@rollcall/.+",
+    "@exodus/bytes",
     "msgpackr",
     // Tests start these as programs, or run examples of the documentation that import them.
     "@grpc/proto-loader",

@@ -8,6 +8,7 @@ updates:
       interval: daily
     allow:
       - dependency-name: msgpackr
+      - dependency-name: "@exodus/bytes"
     # Raises the range in the manifest too, so that the manifest names the version that is bundled.
     versioning-strategy: increase
     commit-message:

@@ -5,6 +5,7 @@
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
@@ -68,10 +69,19 @@ function withAsciiDocstrings(code: string): string {
 function bundled(): Plugin {
   return {
     name: "bundled dependencies",
-    setup({ onResolve }) {
+    setup({ onLoad, onResolve }) {
+      // An import would move to the top of the chunk, where it costs every node, although few of them run this library.
+      onResolve({ filter: /^node:/ }, ({ importer, path }) =>
+        importer.includes("@exodus") ? { path, namespace: "builtin" } : undefined,
+      );
+      onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
+        contents: `module.exports = process.getBuiltinModule("${path}");`,
+      }));
       onResolve({ filter: /^[^.]/ }, ({ path }) => {
         const file = BUNDLED.get(path);
-        return file === undefined ? undefined : { path: join(REPOSITORY, "node_modules", path, file) };
+        if (file !== undefined) return { path: join(REPOSITORY, "node_modules", path, file) };
+        const isSubpath = BUNDLED.keys().some((name) => path.startsWith(`${name}/`));
+        return isSubpath ? { path: fileURLToPath(import.meta.resolve(path)) } : undefined;
       });
     },
   };

@@ -4,7 +4,6 @@ import {
   canonicalHost,
   type DefinedDiscovery,
   DiscoveryError,
-  decodeText,
   defineDiscovery,
   type Endpoint,
   formatEndpoint,
@@ -159,7 +158,7 @@ function hostsFileAddresses(name: string, types: readonly string[]): string[] {
 
 function read(): string {
   try {
-    return decodeText(readFileSync(FILE));
+    return readFileSync(FILE, "utf8");
   } catch {
     // The system's resolver also does without a file that it cannot read.
     return "";

@@ -50,6 +50,16 @@ describe.each(lists)("$name", ({ texts, open }) => {
       const listing = await open(await saved(change(text))).lookup();
       expect(listing.map(formatEndpoint).sort()).toEqual(PLACES);
     });
+
+    it("is not misread in UTF-16 without a byte order mark", async () => {
+      const found = await open(await saved(Buffer.from(text, "utf16le")))
+        .lookup()
+        .then(
+          (listing) => listing.map(formatEndpoint).sort(),
+          ({ code }) => code,
+        );
+      expect([PLACES, "MISCONFIGURED", "INVALID_RESPONSE"]).toContainEqual(found);
+    });
   });
 });
 

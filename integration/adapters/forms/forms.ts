@@ -4,7 +4,6 @@ export const FORMS: Readonly<Record<string, (text: string) => string | Buffer>> 
   "with a byte order mark": (text) => `\uFEFF${text}`,
   "in UTF-16": (text) => Buffer.from(`\uFEFF${text}`, "utf16le"),
   "in UTF-16 of the other order": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
-  "in UTF-16 without a byte order mark": (text) => Buffer.from(text, "utf16le"),
   "with line ends of Windows": (text) => text.replaceAll("\n", "\r\n"),
   "with line ends of old Macs": (text) => text.replaceAll("\n", "\r"),
   "without the last line end": (text) => text.trimEnd(),

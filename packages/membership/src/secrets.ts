@@ -1,4 +1,5 @@
 import { fileError, secretText } from "@rollcall/core";
+import { encodingOf } from "@rollcall/core/internal";
 import { invalidSetting } from "./cluster-error.js";
 
 /**
@@ -79,9 +80,6 @@ export interface SecretFile {
   readonly file: string;
 }
 
-/** The byte order marks of UTF-16, which Windows PowerShell writes. */
-const UTF16 = /^(fffe|feff)/;
-
 function isSecretFile(value: unknown): value is SecretFile {
   const { file } = (value ?? {}) as Partial<SecretFile>;
   return typeof file === "string" && file !== "" && Object.keys(value as object).length === 1;
@@ -92,7 +90,10 @@ async function readSecretFile(setting: string, { file }: SecretFile): Promise<st
   try {
     const bytes = await process.getBuiltinModule("node:fs/promises").readFile(file);
     const { isUtf8 } = process.getBuiltinModule("node:buffer");
-    return isUtf8(bytes) || UTF16.test(bytes.toString("hex", 0, 2)) ? secretText(bytes) : bytes;
+    if (encodingOf(bytes) === "utf-8" && !isUtf8(bytes)) return bytes;
+    // Each character of UTF-16 would count with a zero byte, and the node would have another secret than its peers.
+    if (isUtf8(bytes) && bytes.subarray(0, 2).includes(0)) throw new Error("it is not text in UTF-8. Save it as UTF-8");
+    return secretText(bytes);
   } catch (error) {
     const cause = fileError(error);
     throw invalidSetting(SETTING, `${setting}.file cannot be read: ${cause.message}.`, { cause });

@@ -156,7 +156,6 @@ describe("the file of an import", () => {
     ["blank lines", (text) => `\n${text.replaceAll("\n", " \n\t\n")}`],
     ["no final line break", (text) => text.trimEnd()],
     ["UTF-16", (text) => utf16(`\ufeff${text.replaceAll("\n", "\r\n")}`)],
-    ["UTF-16 without a mark", utf16],
     ["big-endian UTF-16", (text) => utf16(`\ufeff${text}`).swap16()],
   ])("may have %s", async (_, save) => {
     // The long state spans several chunks.
@@ -176,6 +175,7 @@ describe("the file of an import", () => {
     ["lacks its header", (text) => text.replace(/.*\n/, ""), "line 1 is not the header"],
     ["is of a later release", (text) => text.replace('"format":1', '"format":2'), "Upgrade @rollcall/cli"],
     ["is compressed", (text) => gzipSync(text), "gunzip"],
+    ["is in UTF-16 without a byte order mark", utf16, "line 1 is not"],
     ["is in Latin-1", (text) => Buffer.from(text, "latin1"), "line 2 is not valid UTF-8"],
     ["was converted twice", (text) => Buffer.from(text).toString("latin1"), "Its text was changed"],
     ["has an object as a state", (text) => text.replace('"ü"', "{}"), "line 2 needs a state"],

@@ -1,3 +1,5 @@
+import { decodeText } from "./encoding.js";
+
 /** File contents, PEM, JWTs, UUIDs and random keys. */
 const SECRETS = [
   /[\r\n\0]|-----BEGIN/,
@@ -14,18 +16,6 @@ export function looksSecret(text: string): boolean {
   const beforeLastAt = text.slice(0, text.lastIndexOf("@") + 1);
   const hasLogin = /:|\/\//.test(beforeLastAt);
   return hasLogin || SECRETS.some((secret) => secret.test(text));
-}
-
-/**
- * Decodes the contents of a file: UTF-8, or UTF-16 as Windows PowerShell writes it. The byte order mark is removed.
- * Without one, UTF-16 is recognised by zero bytes.
- */
-export function decodeText(contents: string | Uint8Array): string {
-  if (typeof contents === "string") return contents.replace(/^\uFEFF/, "");
-  const [first, second] = contents;
-  const isWide = first === 0xff || first === 0xfe || first === 0 || second === 0;
-  const encoding = first === 0xff || second === 0 ? "utf-16le" : "utf-16be";
-  return new TextDecoder(isWide ? encoding : "utf-8").decode(contents);
 }
 
 /**

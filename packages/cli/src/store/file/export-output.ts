@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { Writable } from "node:stream";
-import { describeThrown } from "@rollcall/core";
+import { decodeText, describeThrown } from "@rollcall/core";
 import type { Output } from "../../terminal/terminal.js";
 import { printable } from "../../terminal/text.js";
 import { MARK } from "./export-format.js";
@@ -73,7 +73,6 @@ async function requireExport(path: string): Promise<void> {
   if (!(await stat(path)).isFile()) throw new Error("it is not a file. For a pipe, leave out --file.");
   await using file = await open(path);
   const { buffer, bytesRead } = await file.read(Buffer.alloc(200));
-  // Without the zeros of UTF-16.
-  const start = buffer.toString("latin1", 0, bytesRead).replaceAll("\0", "");
+  const start = decodeText(buffer.subarray(0, bytesRead));
   if (bytesRead > 0 && !start.includes(`"${MARK}"`)) throw new Error("it is not an export. Choose another name.");
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from "node:buffer";
+import { encodingOf } from "@rollcall/core/internal";
 import { LineError } from "./export-format.js";
 
 /** A state of 64 MiB has at most six times that size as a JSON string. */
@@ -6,7 +7,7 @@ const MAX_LINE_BYTES = 400 * 2 ** 20;
 const LINE_FEED = 0x0a;
 
 /**
- * Splits a text in UTF-8 or UTF-16 into lines, without byte order marks and surrounding white space.
+ * Splits a file into lines, without surrounding white space. It is UTF-8, unless a byte order mark names UTF-16.
  *
  * @throws LineError for the line after the last one that it has yielded
  */
@@ -43,11 +44,10 @@ async function* inUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 function converterFor(start: Buffer): (chunk: Buffer) => Buffer {
-  const head = start.toString("hex", 0, 2);
-  if (head === "1f8b") throw new LineError("is compressed. Pipe the output of gunzip -c to the command");
-  // A byte order mark, or a character of ASCII.
-  const encoding = /^(fffe|..00)$/.test(head) ? "utf-16le" : /^(feff|00..)$/.test(head) ? "utf-16be" : undefined;
-  if (encoding === undefined) return (chunk) => chunk;
+  if (start.toString("hex", 0, 2) === "1f8b")
+    throw new LineError("is compressed. Pipe the output of gunzip -c to the command");
+  const encoding = encodingOf(start);
+  if (encoding === "utf-8") return (chunk) => chunk;
   const decoder = new TextDecoder(encoding, { fatal: true });
   return (chunk) => {
     try {

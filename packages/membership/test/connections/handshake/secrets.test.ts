@@ -59,6 +59,15 @@ describe("a secret in a file", () => {
     expect(await readSecrets(["another secret of the cluster", { file }])).toContain(SECRET);
   });
 
+  it("a secret in UTF-16 without a byte order mark is refused, because it would be another secret", async () => {
+    for (const bytes of [Buffer.from(SECRET, "utf16le"), Buffer.from(SECRET, "utf16le").swap16()]) {
+      await expect(readSecrets({ file: save(bytes) })).rejects.toMatchObject({
+        code: "INVALID_SETTING",
+        message: expect.stringContaining("Save it as UTF-8"),
+      });
+    }
+  });
+
   it("a secret in a file may be any bytes", async () => {
     const bytes = Uint8Array.from({ length: 32 }, (_, at) => 200 - at);
     const [read] = await readSecrets({ file: save(bytes) });
