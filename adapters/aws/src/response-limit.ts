@@ -1,4 +1,5 @@
 import { Readable } from "node:stream";
+import { limitedBody } from "@rollcall/core/adapter";
 
 /** Size limit of a response, in MiB. A page of 1,000 EC2 instances has about 10 MB. */
 const MAX_RESPONSE_MIB = 128;
@@ -13,16 +14,10 @@ export interface WithMiddleware {
 type Handler = (request: unknown) => Promise<{ readonly response: { body?: unknown } }>;
 
 /** Passes the chunks of a body on. @throws Error with the code {@link RESPONSE_TOO_LARGE}, and destroys the body */
-export async function* limited(body: Readable): AsyncGenerator<Buffer> {
-  let left = MAX_RESPONSE_MIB * 2 ** 20;
-  for await (const chunk of body) {
-    left -= chunk.length;
-    if (left < 0) {
-      const message = `the response has more than ${MAX_RESPONSE_MIB} MiB`;
-      throw Object.assign(new Error(message), { code: RESPONSE_TOO_LARGE });
-    }
-    yield chunk;
-  }
+export function limited(body: Readable): AsyncIterable<Buffer> {
+  const message = `the response has more than ${MAX_RESPONSE_MIB} MiB`;
+  const tooLarge = () => Object.assign(new Error(message), { code: RESPONSE_TOO_LARGE });
+  return limitedBody<Buffer>(body, MAX_RESPONSE_MIB * 2 ** 20, tooLarge);
 }
 
 /** Limits the response to a command, because the SDK reads a body of any size. This also works with a given client. */

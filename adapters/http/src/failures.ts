@@ -1,4 +1,5 @@
 import { DiscoveryError, type DiscoveryErrorCode, decodeText, describeThrown } from "@rollcall/core";
+import { hideSecrets } from "@rollcall/core/adapter";
 import type { Reply } from "./get.js";
 
 /** Maximum length of the body in a message, in characters. */
@@ -39,14 +40,12 @@ export class Failures {
     this.#name = name;
     this.#secrets = sent
       .flatMap((value) => value.replace(/^(Basic|Bearer) /i, "").split(/\s+/))
-      .filter(({ length }) => length >= SHORTEST_SECRET)
-      // Replacing a part of a secret first would leave its rest.
-      .sort((one, other) => other.length - one.length);
+      .filter(({ length }) => length >= SHORTEST_SECRET);
   }
 
   error(code: DiscoveryErrorCode, what: string, retryable?: boolean): DiscoveryError {
     const details = { adapter: this.#name, ...(retryable !== undefined && { retryable }) };
-    return new DiscoveryError(code, `${this.#name}: ${this.#hide(what)}`.trimEnd(), details);
+    return new DiscoveryError(code, `${this.#name}: ${hideSecrets(what, this.#secrets)}`.trimEnd(), details);
   }
 
   network(thrown: unknown): DiscoveryError {
@@ -67,13 +66,9 @@ export class Failures {
   }
 
   excerpt(body: Buffer): string {
-    const text = this.#hide(decodeText(body.subarray(0, 10 * EXCERPT)))
+    const text = hideSecrets(decodeText(body.subarray(0, 10 * EXCERPT)), this.#secrets)
       .replaceAll(/\s+/g, " ")
       .trim();
     return text === "" ? "an empty body" : `the body ${JSON.stringify(text.slice(0, EXCERPT))}`;
-  }
-
-  #hide(text: string): string {
-    return this.#secrets.reduce((rest, secret) => rest.replaceAll(secret, "***"), text);
   }
 }

@@ -3,6 +3,7 @@ import { get as getHttp, type IncomingHttpHeaders, type IncomingMessage } from "
 import { get as getHttps, type RequestOptions } from "node:https";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
+import { limitedBody } from "@rollcall/core/adapter";
 
 /** A response of any status. */
 export interface Reply {
@@ -33,14 +34,10 @@ export async function get(url: URL, options: RequestOptions, maxBytes: number): 
     const isCompressed = /^(x-)?gzip$/i.test(headers["content-encoding"] ?? "") && status !== 304;
     const stream: Readable = isCompressed ? pipeline(response, createGunzip(), () => {}) : response;
     const chunks: Buffer[] = [];
-    let left = status === 200 ? maxBytes : ERROR_BYTES;
+    const limit = status === 200 ? maxBytes : ERROR_BYTES;
     if (status !== 200) timer = setTimeout(() => stream.destroy(), ERROR_BODY_MS);
     try {
-      for await (const chunk of stream as AsyncIterable<Buffer>) {
-        chunks.push(chunk);
-        left -= chunk.length;
-        if (left < 0) break;
-      }
+      for await (const chunk of limitedBody<Buffer>(stream, limit)) chunks.push(chunk);
     } catch (error) {
       // The status and the headers of an error say more than the failure of its body.
       if (status === 200) throw error;

@@ -1,4 +1,5 @@
 import { type Clock, DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { limitedBody } from "@rollcall/core/adapter";
 import type { Connection, LoadConnection } from "../credentials/connection.js";
 import { parseJson } from "../resources/kubernetes-objects.js";
 import { type ApiResource, pathOf } from "../resources/resource.js";
@@ -118,13 +119,9 @@ export class ApiRequests implements Disposable {
 
 /** Reads the whole body. */
 export async function textOf(body: AsyncIterable<Uint8Array>, asked: Asked): Promise<string> {
+  const tooLarge = () => invalidAnswer(asked, `more than ${MOST_BYTES} bytes`);
   const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const part of body) {
-    bytes += part.length;
-    if (bytes > MOST_BYTES) throw invalidAnswer(asked, `more than ${MOST_BYTES} bytes`);
-    parts.push(part);
-  }
+  for await (const part of limitedBody(body, MOST_BYTES, tooLarge)) parts.push(part);
   return Buffer.concat(parts).toString();
 }
 

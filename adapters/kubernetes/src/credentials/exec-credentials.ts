@@ -1,6 +1,7 @@
 import { type ExecFileException, execFile } from "node:child_process";
 import { resolve } from "node:path";
 import { looksSecret } from "@rollcall/core";
+import { hideSecrets } from "@rollcall/core/adapter";
 import { parseJson } from "../resources/kubernetes-objects.js";
 
 const HIDDEN = "(hidden)";
@@ -134,10 +135,8 @@ function failure(error: ExecFileException, stderr: string, exec: ExecConfig): st
  * @param given its arguments, and its variables as `name=value`
  */
 function quoteOutput(output: string, given: readonly string[]): string {
-  let text = output.replace(PEM, HIDDEN);
   const values = Array.from(given.join("\n").matchAll(GIVEN), ([, value = ""]) => value);
-  // Replacing a part of a secret first would leave its rest.
-  for (const value of values.sort((one, other) => other.length - one.length)) text = text.replaceAll(value, HIDDEN);
+  const text = hideSecrets(output.replace(PEM, HIDDEN), values, HIDDEN);
   // The patterns would take too long for a very long word.
   const words = text
     .replace(/\S{500,}/g, HIDDEN)

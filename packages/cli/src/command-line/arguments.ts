@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { nearestNames } from "@rollcall/core";
+import { withoutLogin } from "@rollcall/core/internal";
 import { type OptionSpec, type OptionSpecs, type OptionValues, UsageError } from "./command.js";
 
 const HELP: OptionSpec = { type: "boolean", short: "h", help: "Print this help." };
@@ -54,7 +55,7 @@ export function readOptions(
 
 /** Quotes an argument for a message, without what stands before an `@`, which can be a password. */
 export function quoted(argument: string): string {
-  return `"${argument.replace(/^([a-z\d+.-]+:\/\/)?.*@/is, "$1…@")}"`;
+  return `"${withoutLogin(argument)}"`;
 }
 
 function suggestion(typed: string, specs: OptionSpecs): string {

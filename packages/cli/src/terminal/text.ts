@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
+import { unicodeEscapes } from "@rollcall/core/internal";
 
 /** Aligns the cells of all rows. Control characters do not count towards the width. */
 export function columns(rows: readonly (readonly string[])[], gap = "  "): string[] {
@@ -28,12 +29,7 @@ export function wrap(text: string, columns: number): string[] {
  * ones become escapes such as `\u001b`. In JSON text this changes no value.
  */
 export function printable(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (character) =>
-    character
-      .split("")
-      .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
-      .join(""),
-  );
+  return text.replaceAll(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, unicodeEscapes);
 }
 
 /** A copy of plain data in which all texts are {@link printable}, names of fields too. */

@@ -54,3 +54,10 @@ export function fileError(thrown: unknown, given?: string): Error {
   const [why = code] = /^\w+: [^,']+/.exec(error.message) ?? [];
   return Object.assign(new Error(`${why} (the path is not shown, as it may be a secret)`), { code });
 }
+
+/** Replaces each of the known secrets in a message, such as the output of a program or the response of a server. */
+export function hideSecrets(text: string, secrets: readonly string[], replacement = "***"): string {
+  // Replacing a part of a secret first would leave its rest.
+  const longestFirst = secrets.toSorted((one, other) => other.length - one.length);
+  return longestFirst.reduce((rest, secret) => rest.replaceAll(secret, replacement), text);
+}

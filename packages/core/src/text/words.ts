@@ -58,3 +58,8 @@ export function cutShort(text: string, atMost: number): string {
   // `join` makes a copy. A slice, also inside a template, would keep the whole string in memory.
   return text.length > atMost ? [text.slice(0, atMost), "…"].join("") : text;
 }
+
+/** Writes each UTF-16 code unit of a string as an escape such as `\u001b`, which JSON and JavaScript can read. */
+export function unicodeEscapes(text: string): string {
+  return text.replace(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}

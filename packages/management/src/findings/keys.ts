@@ -1,5 +1,5 @@
 import type { TroubledKey } from "@rollcall/cluster/internal";
-import { addressOf, excerpt, grouped } from "@rollcall/core/internal";
+import { addressOf, excerpt, grouped, unicodeEscapes } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { entitiesOf } from "./entities.js";
 import type { RelatedFinding } from "./outages.js";
@@ -124,11 +124,9 @@ const HIDDEN = /(?! )[\p{C}\p{Z}]/u;
 
 /** For POSIX shells. A key with hidden characters has escapes. */
 function entityCommand(type: string, key: string): string {
-  const units = (text: string) =>
-    text.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const needsEscapes = HIDDEN.test(key) || key.startsWith("-") || type.startsWith("-");
   const word = (given: string) => {
-    const text = needsEscapes ? given.replace(/^-|(?! )[\\\p{C}\p{Z}]/gu, (found) => units(found).join("")) : given;
+    const text = needsEscapes ? given.replace(/^-|(?! )[\\\p{C}\p{Z}]/gu, unicodeEscapes) : given;
     return /^[\w.:@/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
   };
   return `rollcall entity ${word(type)} ${word(key)}${needsEscapes ? " --escaped" : ""}`;

@@ -1,3 +1,4 @@
+import { limitedBody, unicodeEscapes } from "@rollcall/core/internal";
 import { ManagementError } from "../management-error.js";
 
 /** Maximum length of a report that is indented, in characters. */
@@ -62,17 +63,10 @@ const MAX_BODY_BYTES = 16 * 1024;
 
 /** @throws ManagementError `TOO_LARGE`, without reading the rest of the body */
 export async function readBody(body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<Buffer> {
+  const tooLarge = () =>
+    new ManagementError("TOO_LARGE", `The body is larger than ${MAX_BODY_BYTES} bytes.`, { connection: "close" });
   const parts: Buffer[] = [];
-  let bytes = 0;
-  for await (const part of body) {
-    bytes += part.length;
-    if (bytes > MAX_BODY_BYTES) {
-      throw new ManagementError("TOO_LARGE", `The body is larger than ${MAX_BODY_BYTES} bytes.`, {
-        connection: "close",
-      });
-    }
-    parts.push(Buffer.from(part));
-  }
+  for await (const part of limitedBody(body, MAX_BODY_BYTES, tooLarge)) parts.push(Buffer.from(part));
   return Buffer.concat(parts);
 }
 
@@ -86,5 +80,5 @@ export async function readBody(body: AsyncIterable<Uint8Array> | Iterable<Uint8A
 export function toJson(report: object, readable = false): string {
   const compact = JSON.stringify(report);
   const text = readable && compact.length <= MAX_INDENTED ? JSON.stringify(report, undefined, 2) : compact;
-  return text.replace(CONTROLS, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return text.replace(CONTROLS, unicodeEscapes);
 }
