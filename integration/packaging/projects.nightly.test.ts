@@ -44,7 +44,7 @@ beforeAll(async () => {
   const packages = PACKED.filter(({ shortName }) => shortName !== "nestjs");
   project = await Consumer.installing(packages, { type: "commonjs", jest: NEST.jest }, TOOLS);
   mkdirSync(join(project.folder, "src"));
-  const parts = specifiersOf(packages).filter((name) => !/\/(cli|create-discovery)$/.test(name));
+  const parts = specifiersOf(packages).filter((name) => !/\/(cli|create-discovery\/internal)$/.test(name));
   const main = 'import { exercise } from "./service";\nexport const all = [PARTS];\n';
   const imports = parts.map((name, i) => `import * as part${i} from "${name}";\n`).join("");
   const loadsAll = imports + main.replace("PARTS", parts.map((_, i) => `part${i}`).join(", "));
@@ -53,7 +53,7 @@ beforeAll(async () => {
   project.write("src/main.ts", `${loadsAll}exercise().then((result) => console.log(JSON.stringify(result)));`);
   project.write(
     "src/service.spec.ts",
-    `import "@rollcall/cli";\nimport "@rollcall/create-discovery";\n${loadsAll}
+    `import "@rollcall/cli";\nimport "@rollcall/create-discovery/internal";\n${loadsAll}
     it("works", async () => expect(await exercise()).toEqual(${JSON.stringify(RESULT)}), 100_000);`,
   );
 });

@@ -1,5 +1,5 @@
 /**
- * Makes projects for new discovery plugins. `npm create @rollcall/discovery` is the usual way to call it.
+ * Makes projects for new discovery plugins. Not for programs: run `npm create @rollcall/discovery`.
  *
  * @packageDocumentation
  */
