@@ -80,7 +80,7 @@ function bundled(): Plugin {
       onResolve({ filter: /^[^.]/ }, ({ path }) => {
         const file = BUNDLED.get(path);
         if (file !== undefined) return { path: join(REPOSITORY, "node_modules", path, file) };
-        const isSubpath = BUNDLED.keys().some((name) => path.startsWith(`${name}/`));
+        const isSubpath = [...BUNDLED.keys()].some((name) => path.startsWith(`${name}/`));
         return isSubpath ? { path: fileURLToPath(import.meta.resolve(path)) } : undefined;
       });
     },

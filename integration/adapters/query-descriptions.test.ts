@@ -201,11 +201,11 @@ const ADAPTERS: Record<string, Variants> = {
       ...urls("postgres://a,[::1]/shop", "postgres:///shop?host=/run/postgresql"),
       ...["service", "schema", "table"].map((name) => ({ [name]: "x" })),
       ...["c:1/shop", "c:2/shop", "c:1/staging", `c:1/shop?passfile=${SECRET}`].map((rest) => ({
-        client: new pg.Pool({ connectionString: `postgres://${LOGIN}${rest}` }),
+        pool: new pg.Pool({ connectionString: `postgres://${LOGIN}${rest}` }),
       })),
       ...[{}, { port: 1 }, { database: "staging" }, { options: "-c search_path=x" }].flatMap((change) => [
-        { client: new pg.Pool({ host: "d", database: "shop", user: SECRET, password: SECRET, ...change }) },
-        { client: new pg.Client({ host: "e", database: "shop", user: SECRET, password: SECRET, ...change }) },
+        { pool: new pg.Pool({ host: "d", database: "shop", user: SECRET, password: SECRET, ...change }) },
+        { pool: new pg.Client({ host: "e", database: "shop", user: SECRET, password: SECRET, ...change }) },
       ]),
     ),
   redis: () =>

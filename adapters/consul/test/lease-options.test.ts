@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { CONSUL_LEASE_DEFAULTS, type ConsulLeaseOptions, consulLease } from "../src/index.js";
+import { type ConsulLeaseOptions, consulLease } from "../src/index.js";
+import { CONSUL_LEASE_DEFAULTS } from "../src/options.js";
 
 const URL = "http://127.0.0.1:8500";
 const invalid = (message: RegExp) =>

@@ -1,6 +1,7 @@
 import Consul from "consul";
 import { expect, it } from "vitest";
-import { CONSUL_DEFAULTS, type ConsulDiscoveryOptions, consulDiscovery } from "../src/index.js";
+import { type ConsulDiscoveryOptions, consulDiscovery } from "../src/index.js";
+import { CONSUL_DEFAULTS } from "../src/options.js";
 
 const client = new Consul({ host: "127.0.0.1", port: 1 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { ETCD_LEASE_DEFAULTS, type EtcdLeaseOptions, etcdLease } from "../src/index.js";
-import { checkLeaseOptions } from "../src/options.js";
+import { type EtcdLeaseOptions, etcdLease } from "../src/index.js";
+import { checkLeaseOptions, ETCD_LEASE_DEFAULTS } from "../src/options.js";
 
 const invalid = (message: RegExp) =>
   expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringMatching(message) });

@@ -1,8 +1,8 @@
 import { isDiscoveryError } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Logins } from "../src/api/logins.js";
-import { ETCD_DEFAULTS, type EtcdDiscoveryOptions, etcdDiscovery } from "../src/index.js";
-import { checkLeaseOptions, checkOptions } from "../src/options.js";
+import { type EtcdDiscoveryOptions, etcdDiscovery } from "../src/index.js";
+import { checkLeaseOptions, checkOptions, ETCD_DEFAULTS } from "../src/options.js";
 
 const SECRET = "open-sesame";
 

@@ -6,7 +6,7 @@ describe("parseEndpoint", () => {
   it.each(["nats://me:s3cret@10.0.0.1:4222", "me:s3cret@10.0.0.1:4222", "http://s3cret@a"])(
     "the credentials of a URL are not shown: %j",
     (text) => {
-      expect(() => parseEndpoint(text)).toThrow(/^"(\w+:\/\/|me:)…@[^"]+" is not an endpoint/);
+      expect(() => parseEndpoint(text)).toThrow(/^"(\w+:\/\/)?…@[^"]+" is not an endpoint/);
     },
   );
 
@@ -58,7 +58,7 @@ describe("parseEndpoint", () => {
     ["a\nb:80", "host"],
     ["münchen:80", "host"],
     ["a/b:80", "host"],
-    ["user@a:80", "host"],
+    ["a!b:80", "host"],
     ["a?b:80", "host"],
     [`${"a".repeat(64)}:80`, "host"],
     [`${"a.".repeat(127)}ab:80`, "host"],

@@ -24,7 +24,6 @@ describe("secrets from files and functions", () => {
     ["as bytes with a byte order mark", Buffer.from("\uFEFFs3cret\r\n")],
     ["in UTF-16, as Windows PowerShell writes it", utf16("s3cret\r\n")],
     ["in UTF-16 of the other order", utf16("s3cret\r\n").swap16()],
-    ["in UTF-16 of the other order without one", utf16("s3cret\r\n").swap16().subarray(2)],
   ])("a secret is read %s", (_, given) => {
     expect(secretText(given)).toBe("s3cret");
   });

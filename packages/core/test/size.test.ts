@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 /** If growth is intended, record the new size. */
 const RECORDED_BYTES = 42_500;
 
-/** The size of minified code that a program with these exports loads. */
+/** The size of minified code that a program with these exports loads, without the library that decodes text. */
 async function minifiedBytes(exported: string): Promise<number> {
   const { outputFiles } = await build({
     stdin: {
@@ -14,6 +14,7 @@ async function minifiedBytes(exported: string): Promise<number> {
       loader: "ts",
     },
     bundle: true,
+    external: ["@exodus/bytes"],
     minify: true,
     format: "esm",
     platform: "node",

@@ -8,7 +8,7 @@ import { type GrpcModule, isGrpcModule, isRecentEnough, PACKAGE } from "./grpc-m
 /** The options of a `balancer`. */
 export interface ResolverOptions extends BalancerOptions {}
 
-export const RESOLVER_DEFAULTS = CLIENT_DEFAULTS;
+const RESOLVER_DEFAULTS = CLIENT_DEFAULTS;
 
 const OWNER = "registerResolver";
 

@@ -51,7 +51,7 @@ export interface PostgresStoreOptions extends PostgresStoreTables, Pick<Postgres
 }
 
 /** What is used for options that are not given; durations in milliseconds. */
-export const POSTGRES_STORE_DEFAULTS = Object.freeze({
+const POSTGRES_STORE_DEFAULTS = Object.freeze({
   url: "postgres://127.0.0.1:5432",
   tablePrefix: "rollcall",
   createTable: true,
