@@ -5,7 +5,6 @@
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 import { BUNDLED } from "./lib/dependency-rules.ts";
 import { buildPage, buildSqliteThread } from "./lib/embedded.ts";
@@ -69,19 +68,14 @@ function withAsciiDocstrings(code: string): string {
 function bundled(): Plugin {
   return {
     name: "bundled dependencies",
-    setup({ onLoad, onResolve }) {
-      // An import would move to the top of the chunk, where it costs every node, although few of them run this library.
-      onResolve({ filter: /^node:/ }, ({ importer, path }) =>
-        importer.includes("@exodus") ? { path, namespace: "builtin" } : undefined,
-      );
-      onLoad({ filter: /./, namespace: "builtin" }, ({ path }) => ({
-        contents: `module.exports = process.getBuiltinModule("${path}");`,
-      }));
+    setup({ onResolve }) {
       onResolve({ filter: /^[^.]/ }, ({ path }) => {
         const file = BUNDLED.get(path);
         if (file !== undefined) return { path: join(REPOSITORY, "node_modules", path, file) };
+        // A subpath is taken as a file, not through `exports`. The variants for Node.js there import built-in modules,
+        // and such an import moves to the top of the chunk, where it costs every node.
         const isSubpath = [...BUNDLED.keys()].some((name) => path.startsWith(`${name}/`));
-        return isSubpath ? { path: fileURLToPath(import.meta.resolve(path)) } : undefined;
+        return isSubpath ? { path: join(REPOSITORY, "node_modules", path) } : undefined;
       });
     },
   };
