@@ -27,7 +27,7 @@ for (const { name, program } of await etcdVersions()) {
       const open = (auth?: typeof ORDERS) => {
         const client = new Etcd3({ hosts, ...(auth && { auth }) });
         onEnd(() => client.close());
-        const times = { ttlMs: 3_000, progressMs: 1_000, requestTimeoutMs: IN_TIME_MS };
+        const times = { ttlMs: 3_000, progressMs: 1_000, timeoutMs: IN_TIME_MS };
         const discovery = etcdDiscovery({ service: "orders", client, ...times });
         onEnd(() => discovery[Symbol.asyncDispose]());
         return { client, discovery };

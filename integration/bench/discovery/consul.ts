@@ -1,4 +1,3 @@
-import { CONSUL_DEFAULTS } from "@rollcall/consul";
 import Consul from "consul";
 import { consulRegistry } from "../../adapters/consul/registry.ts";
 import { findConsul } from "../../harness/servers/consul.ts";
@@ -10,7 +9,7 @@ export const load: LoadSubject = async () => {
   return {
     registry: { ...consulRegistry(program), name: program.description },
     options: (service, port) => ({ service, url: `http://127.0.0.1:${port}` }),
-    heartbeatMs: CONSUL_DEFAULTS.checkIntervalMs,
+    heartbeatMs: 5_000, // the default of `checkIntervalMs`
     async watch(server, service, onChange) {
       const client = new Consul({ host: "127.0.0.1", port: server.port });
       const watch = client.watch({ method: client.health.service, options: { service, passing: true } as never });

@@ -1,4 +1,3 @@
-import { ETCD_DEFAULTS } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
 import { etcdRegistry } from "../../adapters/etcd/registry.ts";
 import { findEtcd } from "../../harness/servers/etcd.ts";
@@ -9,8 +8,8 @@ export const load: LoadSubject = async () => {
   const program = await findEtcd("new");
   return {
     registry: etcdRegistry(program.description, program),
-    options: (service, port) => ({ service, urls: `http://127.0.0.1:${port}` }),
-    heartbeatMs: ETCD_DEFAULTS.ttlMs / 3,
+    options: (service, port) => ({ service, url: `http://127.0.0.1:${port}` }),
+    heartbeatMs: 5_000, // a third of the default of `ttlMs`
     async watch(server, service, onChange) {
       const client = new Etcd3({ hosts: `127.0.0.1:${server.port}` });
       const prefix = `rollcall/${service}/`;

@@ -1,5 +1,4 @@
 import { request } from "node:https";
-import { KUBERNETES_DEFAULTS } from "@rollcall/kubernetes";
 import { kubernetesRegistry, type RunningKubernetes } from "../../adapters/kubernetes/registry.ts";
 import { findKubernetes } from "../../adapters/kubernetes/support/real-server.ts";
 import type { LoadSubject } from "./subject.ts";
@@ -9,7 +8,7 @@ export const load: LoadSubject = async () => {
   const programs = await findKubernetes();
   let server: RunningKubernetes | undefined;
   const registry = kubernetesRegistry(programs);
-  const { watchMs, inactivityMs, requestTimeoutMs } = KUBERNETES_DEFAULTS;
+  const defaultTimes = { watchMs: undefined, inactivityMs: undefined, timeoutMs: undefined };
   return {
     registry: {
       ...registry,
@@ -19,7 +18,7 @@ export const load: LoadSubject = async () => {
         return server;
       },
     },
-    options: (service, port) => ({ ...server?.options(service, { port }), watchMs, inactivityMs, requestTimeoutMs }),
+    options: (service, port) => ({ ...server?.options(service, { port }), ...defaultTimes }),
     requests: (running) => (running as RunningKubernetes).requests(),
     async watch(running, service, onChange) {
       const { ca, token, port, namespace } = (running as RunningKubernetes).access;

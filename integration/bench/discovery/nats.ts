@@ -1,5 +1,4 @@
 import { connect } from "@nats-io/transport-node";
-import { NATS_DEFAULTS } from "@rollcall/nats";
 import { natsRegistry } from "../../adapters/nats/registry.ts";
 import { findNats } from "../../harness/servers/nats.ts";
 import type { LoadSubject } from "./subject.ts";
@@ -9,8 +8,8 @@ export const load: LoadSubject = async () => {
   const program = await findNats("new");
   return {
     registry: natsRegistry(program.description, program),
-    options: (service, port) => ({ service, servers: `127.0.0.1:${port}` }),
-    heartbeatMs: NATS_DEFAULTS.ttlMs / 3,
+    options: (service, port) => ({ service, url: `127.0.0.1:${port}` }),
+    heartbeatMs: 5_000, // a third of the default of `ttlMs`
     async watch(server, service, onChange) {
       const client = await connect({ servers: `127.0.0.1:${server.port}` });
       client.subscribe(`rollcall.${service}.alive`, {
