@@ -36,7 +36,7 @@ const LEASES: Readonly<Record<string, string>> = {
   PostgreSQL: "postgresLease",
 };
 /** The options that a lease shares with the discovery of its registry. */
-const ACCESS = ["service", "url", "urls", "password"];
+const ACCESS = ["service", "url", "password"];
 
 const release = await findRelease(LAST_RELEASE);
 
