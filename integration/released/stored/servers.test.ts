@@ -10,7 +10,7 @@ import { DATABASES, queryPostgres } from "./support/databases.ts";
 import { asJson, type Fixture, fixturesOf, READ_AT, setCalendar, textIn } from "./support/fixtures.ts";
 import { rollcall, today } from "./support/packages.ts";
 import { REGISTRIES } from "./support/registries.ts";
-import { acquire, openAdapter, VALUE_KEY } from "./support/registry-records.ts";
+import { acquire, HELD_KEY, openAdapter, VALUE_KEY } from "./support/registry-records.ts";
 import type { Place, ServerKind } from "./support/server-kind.ts";
 
 const onEnd = atEnd();
@@ -46,7 +46,7 @@ async function expectShop(expect: ExpectStatic, fixture: Fixture, adapter: strin
 }
 
 describe("the records of discoveries and leases", () => {
-  // A token that follows the calendar would grow even if the adapter ignored the stored one.
+  // By a later calendar, tokens would grow and leases would expire even if the adapter ignored the stored records.
   beforeAll(() => setCalendar(Date.UTC(2000, 0, 1)));
 
   for (const { adapter, isMissing, restore } of [...databases, ...registries]) {
@@ -64,7 +64,11 @@ describe("the records of discoveries and leases", () => {
           const { discovery, lease } = parts;
 
           if (instance) await expect.poll(() => discovery?.lookup(), { timeout: IN_TIME_MS }).toEqual([instance]);
-          for (const [key, token] of Object.entries(tokens)) {
+          // A new owner first has to see that the renewals have stopped. SQLite has one clock, and needs no such wait.
+        if (HELD_KEY in tokens && adapter !== "sqlite") {
+          expect(await lease?.acquire(HELD_KEY, { owner: "next" })).toBeUndefined();
+        }
+        for (const [key, token] of Object.entries(tokens)) {
             await using held = await acquire(lease as NonNullable<typeof lease>, key, "next");
             expect(held.token).toBeGreaterThan(token);
           }

@@ -17,6 +17,7 @@ export interface RegistryRecords {
 }
 
 const INSTANCE = { host: "10.0.0.7", port: 7337, id: "node-1", metadata: { zone: "Zürich" } };
+export const HELD_KEY = "held";
 export const VALUE_KEY = "orders/$value";
 /** MySQL keeps a value of this size in parts. */
 const VALUE = JSON.stringify({ format: 1, members: numbersTo(150).map((number) => `Zoë ${number}`) });
@@ -68,7 +69,7 @@ export async function writeRegistry(load: Load, adapter: string, place: Place, s
     await using held = await acquire(lease as Lease, "Zoë/released", `node-${turn}`);
     tokens[held.key] = held.token;
   }
-  await using held = lease && !hasSessions ? await acquire(lease, "held", "node-1") : undefined;
+  await using held = lease && !hasSessions ? await acquire(lease, HELD_KEY, "node-1") : undefined;
   if (held) tokens[held.key] = held.token;
   await lease?.values?.replace(VALUE_KEY, VALUE, { version: undefined });
   const records: RegistryRecords = {
