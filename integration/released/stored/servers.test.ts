@@ -65,10 +65,10 @@ describe("the records of discoveries and leases", () => {
 
           if (instance) await expect.poll(() => discovery?.lookup(), { timeout: IN_TIME_MS }).toEqual([instance]);
           // A new owner first has to see that the renewals have stopped. SQLite has one clock, and needs no such wait.
-        if (HELD_KEY in tokens && adapter !== "sqlite") {
-          expect(await lease?.acquire(HELD_KEY, { owner: "next" })).toBeUndefined();
-        }
-        for (const [key, token] of Object.entries(tokens)) {
+          if (HELD_KEY in tokens && adapter !== "sqlite") {
+            expect(await lease?.acquire(HELD_KEY, { owner: "next" })).toBeUndefined();
+          }
+          for (const [key, token] of Object.entries(tokens)) {
             await using held = await acquire(lease as NonNullable<typeof lease>, key, "next");
             expect(held.token).toBeGreaterThan(token);
           }
