@@ -101,7 +101,7 @@ export class NodeSchedule {
 
   #fault(): string | undefined {
     const { node, singletons } = this.#services;
-    const work = node.guard?.().work;
+    const work = node.guard().work;
     if (work === "stopping" || work === "stopped") return "its node is suspended or down";
     return hostedSingleton(singletons, this.singleton)?.fault;
   }
@@ -110,7 +110,7 @@ export class NodeSchedule {
   #afterRival(progress: Progress): Progress {
     const { clock, guard, logger } = this.#services.node;
     const { name, options, times } = this.#definition;
-    const after = Math.ceil(wallTime(clock) - Math.max(0, clock.now() - (guard?.().rivalUntil ?? -Infinity)));
+    const after = Math.ceil(wallTime(clock) - Math.max(0, clock.now() - guard().rivalUntil));
     if (options.guarantee === "at-least-once" || (times.after(progress.after) ?? Infinity) > after) return progress;
     const details = { schedule: name, until: new Date(after).toISOString() };
     logger.warn(details, "a scheduled job skips the times that the other side of a partition may have run");

@@ -28,7 +28,7 @@ export interface OwnerGuard {
   /**
    * Whether the strategy waits for a silent member for longer than a call does. Moves and calls then avoid that wait.
    */
-  readonly isPatient?: boolean;
+  readonly isPatient: boolean;
   readonly work: OwnedWork;
   /** Whether this node is down, and has not left by itself. Its work is `stopping` then. */
   readonly isDown: boolean;
@@ -39,13 +39,13 @@ export interface OwnerGuard {
   /** Until when another side, which had won first, may have run the instances. By the node's monotonic clock. */
   readonly rivalUntil: number;
   /** Whether a former member may still run as another cluster. Never with a strategy that keeps one side. */
-  readonly mayHaveRival?: boolean;
+  readonly mayHaveRival: boolean;
   /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
-  readonly missing?: number;
+  readonly missing: number;
   /** @internal Whether the event loop is blocked again and again. `onChange` does not report that. */
-  readonly loop?: (Pick<LoopWatch, "onBlock" | "state"> & Partial<Pick<LoopWatch, "isCalm">>) | undefined;
+  readonly loop: Pick<LoopWatch, "isCalm" | "onBlock" | "state"> | undefined;
   /** The ids of missing members and of recorded predecessors. `onChange` reports when there are more. */
-  absent?(): readonly string[];
+  absent(): readonly string[];
   /**
    * Whether a call, an alarm or an instance may begin. Unlike `work`, this is right in the first moment after a pause.
    */
@@ -53,7 +53,7 @@ export interface OwnerGuard {
   /**
    * Whether this node misses a member while the record decides. The lock in a store can then stand in for its grant.
    */
-  mayPassOver?(nodeId: string): boolean;
+  mayPassOver(nodeId: string): boolean;
   /** Whether a member is joining, and does not answer this node. */
   isStraggler(nodeId: string): boolean;
   /** Calls `listener` when any of the above has changed, except for `isStraggler`. */

@@ -76,7 +76,7 @@ export class Peers implements Calls {
     context: CallContext | undefined,
     tally?: CallTally,
   ): Promise<unknown> {
-    const isDown = this.#context.guard?.().isDown === true;
+    const isDown = this.#context.guard().isDown;
     const channel = isDown ? undefined : this.to(to.node);
     if (channel !== undefined) return channel.call(to, method, args, options, context, tally);
     const refusal =

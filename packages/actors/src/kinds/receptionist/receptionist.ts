@@ -104,7 +104,7 @@ export class NodeReceptionist implements Receptionist {
       if (this.#stopped) return;
       this.#update((now) => this.#replication.unregister(number, now));
       // The alarm would ring only after the next block.
-      if (this.#runtime.node.guard?.().loop?.state() === "starved") queueMicrotask(this.#wake);
+      if (this.#runtime.node.guard().loop?.state() === "starved") queueMicrotask(this.#wake);
     };
   }
 

@@ -100,7 +100,7 @@ export class LockInheritance {
       this.#claimants = [this.#chosen];
       this.#hasMixedClaimants = false;
     }
-    if (nodeId === undefined || this.#shard.host.guard.mayPassOver?.(nodeId)) this.#steadySince = Infinity;
+    if (nodeId === undefined || this.#shard.host.guard.mayPassOver(nodeId)) this.#steadySince = Infinity;
     else if (nodeId !== this.#chosen || this.#steadySince === Infinity) this.#steadySince = now;
     this.#chosen = nodeId;
     if (nodeId !== undefined) this.#note(nodeId);
@@ -122,7 +122,7 @@ export class LockInheritance {
   replaces(missing: readonly string[]): boolean {
     const { guard, mayStart, services } = this.#shard.host;
     if (this.#hasMixedClaimants) return false;
-    if (!missing.every((nodeId) => guard.mayPassOver?.(nodeId)) || !mayStart()) return false;
+    if (!missing.every((nodeId) => guard.mayPassOver(nodeId)) || !mayStart()) return false;
     const from = this.#lostAfter(missing);
     const attempt = this.#attempt;
     if (attempt?.lock !== undefined) return from.includes(attempt.lock.from);

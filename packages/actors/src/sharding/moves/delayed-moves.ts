@@ -63,7 +63,7 @@ export class DelayedMoves<Shard extends DelayedShard> {
     const { guard, services, type } = this.#group;
     const canServe = (guard.work === "running" || guard.work === "holding") && !this.#group.isCordoned;
     const isInTime = services.node.clock.now() < this.#givesUpAt;
-    return guard.isPatient === true && canServe && isInTime && type.hasSuccessor?.() === true;
+    return guard.isPatient && canServe && isInTime && type.hasSuccessor?.() === true;
   }
 
   /**

@@ -85,8 +85,8 @@ export class AbsentTenures {
    */
   #sort(now: number): { absent: string[]; gone: string[] } {
     const { guard, self, standing } = this.#context.node;
-    const absentIds = new Set(guard?.().absent?.());
-    const mayRevoke = guard?.().mayHaveRival !== true && standing(self.id) === "member";
+    const absentIds = new Set(guard().absent());
+    const mayRevoke = !guard().mayHaveRival && standing(self.id) === "member";
     const sorted = { absent: [] as string[], gone: [] as string[] };
     for (const [tenure, { dueAt }] of this.#followed) {
       const nodeId = nodeIdOf(tenure);

@@ -37,7 +37,7 @@ export class Rivals {
   }
 
   mayExist(): boolean {
-    return this.#node.guard?.().mayHaveRival === true || this.#node.clock.now() < this.seenAt + RIVAL_MS;
+    return this.#node.guard().mayHaveRival || this.#node.clock.now() < this.seenAt + RIVAL_MS;
   }
 
   /**

@@ -152,7 +152,7 @@ export class Tenure {
    */
   get side(): number {
     const { guard, members } = this.#context.node;
-    return [...members()].filter(isLiving).length - (guard?.().missing ?? 0);
+    return [...members()].filter(isLiving).length - guard().missing;
   }
 
   /**
