@@ -15,13 +15,13 @@ export function linkDocstrings({ core }: MarkdownRenderer): void {
   });
 }
 
-/** The site has no pages from `integration/`, so a link to one becomes text that says where the file is. */
+/** The site has neither the changelog nor pages from `integration/`, so a link to one says where the file is. */
 export function nameRepositoryFiles({ core }: MarkdownRenderer): void {
   core.ruler.push("repository-files", ({ tokens }) => {
     const inline = tokens.flatMap(({ children }) => children ?? []);
     for (const [index, token] of inline.entries()) {
       const href = token.type === "link_open" ? token.attrGet("href") : null;
-      const file = /^(?:\.\.\/)+(integration\/[^#]+\.md)/.exec(href ?? "")?.[1];
+      const file = /^(?:\.\.\/)+(integration\/[^#]+\.md|CHANGELOG\.md)/.exec(href ?? "")?.[1];
       const end = file && inline.slice(index).find(({ type }) => type === "link_close");
       if (!end) continue;
       Object.assign(token, { type: "text", content: "" });
