@@ -130,7 +130,7 @@ const FAULTS: readonly Mutant[] = [
     fault: "a leaving node stops its keys before they can move",
     focus: "^[4-6] nodes; (machines|nodes are cut off).*; a node leaves",
     file: "packages/actors/src/sharding/moves/delayed-moves.ts",
-    edits: [["return guard.isPatient === true &&", "return false &&"]],
+    edits: [["return guard.isPatient &&", "return false &&"]],
   },
   {
     invariant: SIDE_RULES.oneInstance,
