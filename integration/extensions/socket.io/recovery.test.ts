@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { next, startCluster, startPair } from "./support/server-pair.ts";
 import { eventsOf, ServerProcess } from "./support/server-process.ts";
 
@@ -80,4 +80,47 @@ it("a client that comes back also gets what is emitted while a middleware checks
   client.connect();
   expect((await events).map(([name]) => name)).toEqual(["away", "checking"]);
   expect(client.recovered).toBe(true);
+});
+
+describe.each(["socketsLeave", "disconnectSockets"] as const)("a client that %s has removed", (method) => {
+  /** A client of the first server that is in the room `board`, and has lost its connection. */
+  async function away(recovery: object) {
+    const { adapters } = await startCluster(onTestFinished);
+    const servers = await startPair(adapters, onTestFinished, { options: { connectionStateRecovery: recovery } });
+    const { client, socket } = await servers[0].connect("/", { reconnection: false });
+    await socket.join(["board", "user:eve"]);
+    servers[0].io.to("board").emit("welcome");
+    await next(client, "welcome");
+    client.io.engine.close();
+    await next(socket, "disconnect");
+    const heard: unknown[] = [];
+    client.onAny((name) => heard.push(name));
+    const ban = async (at: 0 | 1) => {
+      const { io } = servers[at];
+      if (method === "socketsLeave") io.in("user:eve").socketsLeave("board");
+      else io.in("user:eve").disconnectSockets();
+      io.to("board").emit("secret");
+      // The other server has handled both when it responds to this.
+      await io.fetchSockets();
+    };
+    return { ban, client, heard, io: servers[0].io };
+  }
+
+  it.each([0, 1] as const)("on server %i while it was away connects anew, without its rooms", async (at) => {
+    const { ban, client, heard, io } = await away({});
+    await ban(at);
+    io.on("connection", (back) => back.emit("end"));
+    client.connect();
+    await next(client, "end");
+    expect([client.recovered, heard, await io.in("board").fetchSockets()]).toEqual([false, ["end"], []]);
+  });
+
+  it("while a middleware checks it is disconnected, and hears nothing of its rooms", async () => {
+    const { ban, client, heard, io } = await away({ skipMiddlewares: false });
+    io.use((_, accept) => void ban(1).then(() => accept()));
+    io.on("connection", () => io.to("board").emit("secret"));
+    client.connect();
+    await next(client, "disconnect");
+    expect([heard, await io.fetchSockets()]).toEqual([[], []]);
+  });
 });

@@ -33,6 +33,8 @@ interface Wire {
 
 /** A client, as far as events need it. */
 export interface ClientSocket {
+  readonly rooms: ReadonlySet<string>;
+  disconnect(): void;
   readonly client: {
     readonly conn: Connection;
     writeToEngine(encoded: readonly unknown[], options: object): void;

@@ -34,6 +34,7 @@ export interface RollcallAdapterOptions {
  *   namespace meanwhile.
  * - It comes back to another process, and its missed events exceed `settings.actors.maxMessageBytes` together.
  * - It had not received any event before.
+ * - `disconnectSockets` has selected it meanwhile, or `socketsLeave` would have taken it out of one of its rooms.
  * - An event for one of its rooms is later than its last event, and older than `maxDisconnectionDuration`.
  * - It was the last client of a namespace that `cleanupEmptyChildNamespaces` has removed.
  *

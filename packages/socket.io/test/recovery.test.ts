@@ -122,3 +122,34 @@ describe("the memory of recovery", () => {
     expect(["1", "150"].map((pid) => first?.exportSession(pid, "a.1")?.missed)).toEqual([undefined, []]);
   });
 });
+
+describe("a revocation", () => {
+  const user = { rooms: ["socket"], except: [] };
+
+  it.each([
+    ["disconnects the client", user, false],
+    ["takes it out of one of its rooms", { ...user, left: ["red"] }, false],
+    ["takes all clients out of one of its rooms", { rooms: [], except: [], left: ["red"] }, false],
+    ["takes it out of another room", { ...user, left: ["blue"] }, true],
+    ["disconnects other clients", { rooms: ["blue"], except: [] }, true],
+    ["excepts the client", { rooms: [], except: ["red"] }, true],
+  ])("that %s decides whether the session lasts, wherever it is", async (_, revocation, lasts) => {
+    const exported = () => {
+      first?.persist(session);
+      return first?.exportSession("secret", "a.1") ?? expect.unreachable();
+    };
+    keep(first, "a.1");
+    first?.persist(session);
+    first?.revoke(revocation);
+    const isKept = first?.exportSession("secret", "a.1") !== undefined;
+
+    const fetched = await second?.fetch(async () => {
+      second?.revoke(revocation);
+      return exported();
+    });
+
+    second?.complete(exported());
+    second?.revoke(revocation);
+    expect([isKept, fetched !== undefined, second?.resumed("socket") !== "revoked"]).toEqual([lasts, lasts, lasts]);
+  });
+});
