@@ -109,3 +109,22 @@ it("explain() has the exact key of an overdue alarm and of the oldest task", asy
     { overdueKey: key, tasks: { oldestKey: key } },
   ]);
 });
+
+it("the read token sees a key without its password, and the token for repairs sees the key as it is", async () => {
+  await using world = new ManagedCluster();
+  const [a, b] = await world.form(2);
+  const readToken = "the-token-that-only-reads";
+  for (const node of [a, b]) world.manage([node], { readToken, metrics: { registry: new Registry() } });
+  const key = "rtsp://me:hush@camera";
+  const cart = entities(a)
+    .host("cart", { actor: Cart, store: world.storeOf(a) })
+    .get(key);
+  await world.clock.settle(Promise.allSettled([cart.fill(key), cart.fail()]));
+  await world.clock.advance(5_000);
+
+  for (const path of ["/keys", "/nodes", "/explain", "/metrics"]) {
+    const { status, text } = await world.ask(a, path, { headers: { authorization: `Bearer ${readToken}` } });
+    expect([status, text]).toEqual([200, expect.not.stringContaining("hush")]);
+  }
+  expect((await world.ask(b, "/keys", { headers: WITH_TOKEN })).report.types).toMatchObject([{ failing: [{ key }] }]);
+});
