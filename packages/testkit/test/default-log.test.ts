@@ -2,13 +2,9 @@ import { DistributedActor } from "@rollcall/cluster/actors";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { SimulatedCluster } from "../src/index.js";
 
-class Money {
-  readonly cents = 1;
-}
-
 class Till extends DistributedActor.with("total", "refuse", "crash") {
-  total(): Money {
-    return new Money();
+  total(): { error: Error } {
+    return { error: Object.assign(new Error("closed"), { till: "north" }) };
   }
   refuse(): void {
     throw new Error("closed");
@@ -18,7 +14,7 @@ class Till extends DistributedActor.with("total", "refuse", "crash") {
   }
 }
 
-it("a simulated node prints the line of a bug and a lost class, but no error that a test may have caused", async () => {
+it("a simulated node prints the line of a bug and of lost fields, but no error that a test may have caused", async () => {
   const printed = vi.spyOn(console, "error").mockImplementation(() => {});
   onTestFinished(() => printed.mockRestore());
   await using world = new SimulatedCluster();
@@ -26,7 +22,7 @@ it("a simulated node prints the line of a bug and a lost class, but no error tha
   for (const method of ["total", "refuse", "crash"] as const)
     await world.clock.settle(Promise.allSettled([till[method]()]));
   expect(printed.mock.calls.map(String)).toEqual([
-    expect.stringContaining("Money loses its class"),
+    expect.stringContaining("loses fields"),
     expect.stringContaining("at Till.crash"),
   ]);
 });

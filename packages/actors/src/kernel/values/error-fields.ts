@@ -1,4 +1,4 @@
-import { holesOf } from "../values/sparse-arrays.js";
+import { holesOf } from "./sparse-arrays.js";
 
 /** Maximum size of all fields of one error, in characters. Each value counts as at least 8, and a hole in an array as 1. */
 const MAX_SIZE = 16_384;

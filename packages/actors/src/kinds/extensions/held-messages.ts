@@ -6,7 +6,7 @@ const MAX_BYTES = 128 * 1024 * 1024;
 
 /** Copies a message, because its sender may change it. @throws ActorError `NOT_SENDABLE` or `TOO_LARGE` */
 export function packed(services: ActorServices, message: unknown): Uint8Array {
-  const bytes = services.pack(message);
+  const bytes = services.codec.packMessage(message);
   const { maxMessageBytes } = services.node.settings;
   if (bytes.length <= maxMessageBytes) return bytes;
   throw new ActorError("TOO_LARGE", `The message has ${bytes.length} bytes, and ${maxMessageBytes} are allowed.`);

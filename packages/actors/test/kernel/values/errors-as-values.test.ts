@@ -56,6 +56,13 @@ describe.each(Object.entries(WAYS))("an error that goes %s as a value", (_, pass
     expect(world.logged).toEqual([]);
   });
 
+  it("keeps its numbers and flags without a warning", async () => {
+    await using world = await diagnosedWorld("two nodes");
+    const fields = { status: 402, isFinal: false };
+    const [arrived] = (await pass(world, [Object.assign(new Error("declined"), fields)])) as Error[];
+    expect([String(arrived), { ...arrived }, world.logged]).toEqual(["Error: declined", fields, []]);
+  });
+
   it("loses its other fields, and one warning names them without their values", async () => {
     await using world = await diagnosedWorld("two nodes");
     const [arrived] = (await pass(world, [new HttpError(), new HttpError()])) as Error[];
@@ -69,9 +76,9 @@ describe.each(Object.entries(WAYS))("an error that goes %s as a value", (_, pass
   it("gets the warning even if earlier errors of its class had nothing to lose", async () => {
     await using world = await diagnosedWorld("two nodes");
     const odd = Object.assign(new Refused(), { code: { nested: true } });
-    await pass(world, [new Error(), new Refused(), Object.assign(new Error(), { status: 404 }), odd]);
+    await pass(world, [new Error(), new Refused(), Object.assign(new Error(), { path: "/orders" }), odd]);
     expect(world.logged).toEqual([
-      { class: "Error", message: expect.stringMatching(/: status\. Pass these fields as plain data/) },
+      { class: "Error", message: expect.stringMatching(/: path\. Pass these fields as plain data/) },
       { class: "Refused", message: expect.stringContaining(": code.") },
     ]);
   });
@@ -110,6 +117,15 @@ describe("the arguments of calls with one idempotency key", () => {
   it("are the same if only the code of an error differs, because stored receipts ignore it", async () => {
     expect(await repeat(new Error("no"), new Refused("no"))).toBe("done");
   });
+
+  it.each(["USD", "Object", "Error", "Type", "Number", "Actor", "undefined"])(
+    "differ if a field differs beside a field $ with the value %s",
+    async ($) => {
+      expect(await repeat({ $, cents: 1 }, { $, cents: 500 })).toBe("INVALID_ARGUMENTS");
+      expect(await repeat({ price: { $, cents: 1 } }, { price: { $, cents: 500 } })).toBe("INVALID_ARGUMENTS");
+      expect(await repeat({ $, cents: 1 }, { cents: 1, $ })).toBe("done");
+    },
+  );
 
   it("differ if a field of plain data differs that looks like the code of a stored error", async () => {
     const data = (code: number) => ({ $: "Error", value: { code } });
