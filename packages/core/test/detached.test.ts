@@ -22,7 +22,12 @@ describe("detached", () => {
     expect(seen).toEqual([undefined, undefined, undefined, "Alice's"]);
   });
 
-  it("this also works if the package is first loaded during a request", async () => {
+  it("what an action sets with enterWith reaches neither its caller nor a later action", () => {
+    detached(() => request.enterWith("Alice's"));
+    expect([request.getStore(), detached(() => request.getStore())]).toEqual([undefined, undefined]);
+  });
+
+  it("an action has no context although the package is first loaded during a request", async () => {
     vi.resetModules();
     const fresh = await request.run("Alice's", () => import("../src/runtime/detached.js"));
     expect(fresh.detached).not.toBe(detached);
