@@ -159,7 +159,7 @@ export interface ActorContext {
    * This signal aborts when the caller of the current method gives up: the caller's own signal has aborted, or the
    * caller's node is gone. In a generator, the signal also aborts when the reader leaves its loop or the actor stops.
    * In a reentrant actor with a store, it also aborts when the instance restarts, because the call can only fail then.
-   * Read this property before the method's first `await`.
+   * It is the signal of the call or the stream to which the running code belongs, also after an `await`.
    *
    * A timeout does not abort the signal. If an abort listener throws, the node logs the error, as it does for the
    * signal of a task or a worker. An error in a listener of a signal from `AbortSignal.any` ends the process.

@@ -5,6 +5,7 @@ import { cannotResume } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import type { CallerContext } from "../interception/call-context.js";
 import type { OpenStream, OpenStreams, Streaming } from "./open-streams.js";
+import { withSignal } from "./own-signal.js";
 import { runningQuery } from "./query-run.js";
 import { StreamProgress } from "./stream-progress.js";
 
@@ -141,8 +142,7 @@ export class GeneratorRun implements OpenStream {
   }
 
   #resume<T>(resume: () => T): T {
-    const { actor, streams } = this.#context;
-    return this.#scope.runInAsyncScope(streams.resume<T>, streams, actor, this.signal, resume);
+    return this.#scope.runInAsyncScope(withSignal<T>, undefined, this.#context.actor.name, this.signal, resume);
   }
 
   #giveUp(): void {

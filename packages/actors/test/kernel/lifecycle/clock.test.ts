@@ -1,5 +1,7 @@
-import { expect, it } from "vitest";
-import { DistributedActor } from "../../../src/index.js";
+import { quietLogger } from "@rollcall/cluster";
+import { describe, expect, it } from "vitest";
+import { Simulation } from "../../../../testkit/test/support/simulation.js";
+import { type ActorContext, DistributedActor } from "../../../src/index.js";
 import { pair } from "../../support/pair.js";
 
 const HOUR_MS = 3_600_000;
@@ -27,4 +29,90 @@ it("the time and the timers of an actor follow the virtual time of its node", as
   expect(await world.settle(auction.lasted())).toBeUndefined();
   await world.simulation.clock.advance(2_000);
   expect(await world.settle(auction.lasted())).toBeCloseTo(HOUR_MS, -1);
+});
+
+describe("when an actor stops", () => {
+  const sleep = ({ clock }: ActorContext, ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
+
+  function loggingWorld() {
+    const errors: unknown[] = [];
+    const world = new Simulation({
+      configure(settings) {
+        settings.leadership.minimumMembers = 1;
+        settings.logger = { ...quietLogger, error: (details) => void errors.push(details) };
+      },
+    });
+    return Object.assign(world, { errors });
+  }
+
+  it("a loop of timers ends after one more round, and the log says so", async () => {
+    await using world = loggingWorld();
+    const polls: string[] = [];
+    class Poller extends DistributedActor.with("poll") {
+      poll(): void {
+        polls.push(this.context.id.node.host);
+        this.context.clock.schedule(1_000, () => this.poll());
+      }
+    }
+    const [a, b] = await world.form(2);
+    const [poller] = [a, b].map(({ singleton }) => singleton.host("poller", Poller));
+    await world.clock.settle(poller?.poll() as Promise<void>);
+    await world.clock.advance(3_500);
+    const worker = b.spawn(Poller);
+    await world.clock.settle(worker.poll());
+    await world.clock.settle(Promise.all([b.stopActor(worker), a.shutdown()]));
+    polls.length = 0;
+    await world.clock.advance(10_000);
+    expect(polls.filter((host) => host === b.cluster.self.host)).toHaveLength(1);
+    expect(polls.length).toBeLessThanOrEqual(2);
+    expect(world.errors).toContainEqual(
+      expect.objectContaining({ callback: "timer", err: expect.objectContaining({ code: "ACTOR_STOPPED" }) }),
+    );
+  });
+
+  it("a loop and a stream that sleep reach their finally, and a timeout that was not needed is no error", async () => {
+    await using world = loggingWorld();
+    const closed: string[] = [];
+    class Worker extends DistributedActor.with("poll", "follow", "find") {
+      #isOn = true;
+
+      poll(workMs: number): void {
+        void this.#loop(workMs).finally(() => closed.push("loop"));
+      }
+
+      async *follow(): AsyncGenerator<number> {
+        try {
+          for (;;) yield await sleep(this.context, 30_000).then(() => 1);
+        } finally {
+          closed.push("stream");
+        }
+      }
+
+      find(): Promise<unknown> {
+        return Promise.race(["found", sleep(this.context, 20_000)]);
+      }
+
+      override onStop(): void {
+        this.#isOn = false;
+      }
+
+      async #loop(workMs: number): Promise<void> {
+        while (this.#isOn) {
+          await new Promise<void>((resolve) => world.clock.schedule(workMs, resolve));
+          await sleep(this.context, 3_000);
+        }
+      }
+    }
+    const system = await world.start();
+    const spawn = () => system.spawn(Worker);
+    const [sleeping, working, feed, lookup] = [spawn(), spawn(), spawn(), spawn()];
+    await world.clock.settle(Promise.all([sleeping.poll(10), working.poll(2_000), lookup.find()]));
+    const read = feed.follow().next();
+    read.catch(() => {});
+    await world.clock.advance(1_000);
+    for (const actor of [sleeping, working, feed, lookup]) void system.stopActor(actor);
+    await world.clock.advance(120_000);
+    expect(closed.sort()).toEqual(["loop", "loop", "stream"]);
+    expect(world.errors).toEqual([]);
+  });
 });
