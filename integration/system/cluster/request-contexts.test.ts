@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterSettings } from "@rollcall/cluster";
-import { type ActorRef, DistributedActor, type SingletonHooks } from "@rollcall/cluster/actors";
+import { type ActorRef, carry, DistributedActor, type SingletonHooks } from "@rollcall/cluster/actors";
 import { inMemoryDiscovery } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { allUp, startNode } from "./support/node.ts";
@@ -38,18 +38,20 @@ class Forwarder extends DistributedActor.with("place") {
   }
 }
 
+const carryUser = ({ actors }: ClusterSettings) => void Object.assign(actors, { interceptors: [carry("user", user)] });
+
 const users = ["ann", "bob", "cy"];
 
 describe("an actor that several requests call", () => {
-  it("handles each local call in the context of its caller, even after waiting", async () => {
-    const system = await startNode();
+  it("handles each local call with the user that carry passes on, even after waiting", async () => {
+    const system = await startNode(carryUser);
     const orders = system.spawn(Orders);
     const forwarder = system.spawn(Forwarder, orders);
     const calls = users.flatMap((name) => user.run(name, () => [orders.place(3), forwarder.place()]));
     expect(await Promise.all([...calls, orders.place()])).toEqual(["ann", "ann", "bob", "bob", "cy", "cy", undefined]);
   });
 
-  it("handles remote calls without a context, independently of the connection and of other calls", async () => {
+  it("handles local and remote calls without a context, independently of the connection and of other calls", async () => {
     const system = await startNode();
     const other = await startNode();
     const orders = system.spawn(Orders);
@@ -57,14 +59,14 @@ describe("an actor that several requests call", () => {
     await user.run("ann", () => system.cluster.join(other.cluster.self));
     await allUp([system, other]);
     const calls = users.map((name) => user.run(name, () => Promise.all([orders.place(3), remote.place(3)])));
-    expect(await Promise.all(calls)).toEqual(users.map((name) => [name, undefined]));
+    expect(await Promise.all(calls)).toEqual(users.map(() => [undefined, undefined]));
     // The other direction, over the same connection.
     const back = system.resolve(Orders, String(other.spawn(Orders)));
     expect(await user.run("bob", () => back.place())).toBeUndefined();
   });
 
-  it("handles calls that waited for a singleton in the context of their callers", async () => {
-    const [system, other] = [await startNode(), await startNode()];
+  it("handles calls that waited for a singleton with the users that carry passes on", async () => {
+    const [system, other] = [await startNode(carryUser), await startNode(carryUser)];
     const orders = system.singleton.host("orders", Orders);
     const calls = users.map((name) => user.run(name, () => orders.place()));
     await system.cluster.join(other.cluster.self);

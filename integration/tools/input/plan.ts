@@ -28,13 +28,12 @@ export const nightlySeeds = (count: number) =>
 
 const SHAPES = ["full by bytes", "empty", "full by number"] as const;
 
-/** Plans runs with the words of these packages. Six seeds in a row have each table of shapes with and without local copies. */
+/** Plans runs with the words of these packages. Three seeds in a row have each table of shapes. */
 export function planner(packages: Packages): (name: PathName, seed: number) => Run {
   const dictionary = dictionaryOf(packages);
   return (name, seed) => ({
     caller: packages,
     owner: packages,
-    copyLocalCalls: seed % 2 === 0,
     shapes: SHAPES[seed % SHAPES.length] as Setup["shapes"],
     seed,
     path: PATHS[name],

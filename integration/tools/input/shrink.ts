@@ -27,10 +27,9 @@ export async function explain(run: Run, failure: Outcome): Promise<string> {
   return `${summary(run, failure)} (only beside the other inputs)`;
 }
 
-export function summary({ copyLocalCalls, seed, shapes }: Run, { json, symptom, verdict }: Outcome): string {
+export function summary({ seed, shapes }: Run, { json, symptom, verdict }: Outcome): string {
   const input = json.length > 120 ? `${json.slice(0, 120)}… (${json.length} characters)` : json;
-  const setup = `shapes ${shapes}, copyLocalCalls ${copyLocalCalls}`;
-  return `With seed ${seed} (${setup}) and the input ${input}: ${symptom ?? verdict}`;
+  return `With seed ${seed} (shapes ${shapes}) and the input ${input}: ${symptom ?? verdict}`;
 }
 
 /** Values with fewer parts, the smallest ones first. */

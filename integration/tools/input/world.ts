@@ -17,7 +17,6 @@ export interface Setup {
   readonly caller: Packages;
   /** The packages of the node that runs the actors. */
   readonly owner: Packages;
-  readonly copyLocalCalls: boolean;
   /** The table of object shapes of the connections, when the first input comes. */
   readonly shapes: "empty" | "full by number" | "full by bytes";
 }
@@ -96,7 +95,7 @@ export class World {
   }
 
   async #join(packages: Packages): Promise<Node> {
-    const node = await startNode(this, packages, `10.0.0.${this.#nodes.length + 1}`, this.#setup.copyLocalCalls);
+    const node = await startNode(this, packages, `10.0.0.${this.#nodes.length + 1}`);
     this.#nodes.push(node);
     await node.system.cluster.joined();
     return node;
@@ -114,7 +113,7 @@ export class World {
   }
 }
 
-async function startNode(world: World, packages: Packages, host: string, copyLocalCalls: boolean) {
+async function startNode(world: World, packages: Packages, host: string) {
   const { CLUSTER_TOKENS, ClusterSystem } = load<typeof Cluster>(packages, "@rollcall/cluster");
   const { defineBackend } = load<typeof Backend>(packages, "@rollcall/core/backend");
   const { managementHandler } = load<typeof Management>(packages, "@rollcall/management");
@@ -133,7 +132,6 @@ async function startNode(world: World, packages: Packages, host: string, copyLoc
     settings.development = false;
     settings.logger = { debug() {}, info() {}, warn: log, error: log };
     settings.backend = defineBackend({ name: "simulated", open });
-    settings.actors.copyLocalCalls = copyLocalCalls;
     settings.actors.types = [actors.errorType(Rejection)];
     settings.register = (container) => {
       container.registerInstance(CLUSTER_TOKENS.clock, clock);

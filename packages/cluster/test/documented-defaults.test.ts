@@ -9,7 +9,7 @@ const PAGE = readFileSync(new URL("../../../docs/reference/configuration.md", im
 /** The reference describes these defaults in words, so a program cannot copy them. */
 const IN_WORDS = ["join.backoff", "node.bindHost", "node.bindPort"];
 /** The simulation sets these. */
-const SIMULATED = ["logger", "node.host", "node.port", "actors.copyLocalCalls"];
+const SIMULATED = ["logger", "node.host", "node.port"];
 
 /** The cells of the column "default", by the paths of their settings. TLS is off by default, so it has no options. */
 function documented(): [path: string, cell: string][] {

@@ -116,8 +116,6 @@ const WRONG: readonly [path: string, value: unknown][] = [
   ["onDown.action", "explode"],
   ["onDown.action", undefined],
   ["actors.exposeStacks", "yes"],
-  ["actors.copyLocalCalls", 1],
-  ["actors.detachLocalCalls", "yes"],
   ["actors.types", {}],
   ["actors.interceptors", {}],
   ["actors.interceptors", [{ name: "tenant" }]],

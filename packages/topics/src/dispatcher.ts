@@ -1,5 +1,4 @@
 import type { ActorServices } from "@rollcall/cluster/internal";
-import { passLocally } from "@rollcall/cluster/internal";
 import type { Confirmation } from "./confirmation.js";
 import type { StampClock } from "./last-value.js";
 import { ownMessage } from "./messages.js";
@@ -89,7 +88,7 @@ export class Dispatcher {
     added.push(this.#add(name, value, receiver, isConfirmed));
     const { services } = this.#context;
     for (const carrier of carriers) {
-      this.#receivers.get(carrier)?.push(ownMessage(services.node.self.id, [name, passLocally(services, value)]));
+      this.#receivers.get(carrier)?.push(ownMessage(services.node.self.id, [name, services.codec.copy(value)]));
     }
     let here = 0;
     const others = new Set<string>();
@@ -103,8 +102,8 @@ export class Dispatcher {
   #add(name: string, value: unknown, receiver: Receiver | undefined, isConfirmed: boolean): Confirmation | undefined {
     const stamp = receiver?.last === undefined ? 0 : Math.max(receiver.last.nextStamp, this.#context.stamps.now());
     // Copy first, so that other nodes do not get a value that is refused.
-    const copy = receiver && passLocally(this.#context.services, value);
-    const confirmation = this.#publishers.publish(name).add(value, stamp, isConfirmed);
+    const copy = receiver && this.#context.services.codec.copy(value);
+    const confirmation = this.#publishers.publish(name).add(value, stamp, isConfirmed, receiver !== undefined);
     if (receiver !== undefined) {
       const { id } = this.#context.services.node.self;
       receiver.last?.offer({ stamp, from: id, value: copy });

@@ -58,13 +58,13 @@ export class Publisher {
    * Call {@link flush} at the end of the turn.
    *
    * @param stamp 0 if the topic does not keep its last value
+   * @param isChecked whether the value was copied for this node, which has shown that it can be sent
    * @returns if `isConfirmed`: what waits until the nodes have received the message
    * @throws ActorError `NOT_SENDABLE` or `TOO_LARGE`
    */
-  add(value: unknown, stamp: number, isConfirmed: boolean): Confirmation | undefined {
+  add(value: unknown, stamp: number, isConfirmed: boolean, isChecked = false): Confirmation | undefined {
     if (this.subscribers.size === 0 && this.#first === this.#next) {
-      // A last value has to reach the nodes that subscribe later.
-      this.#context.services.checkSize(value, stamp !== 0);
+      if (!isChecked) this.#context.services.checkSize(value);
       this.#first = ++this.#next;
       return undefined;
     }

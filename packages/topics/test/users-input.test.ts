@@ -37,9 +37,7 @@ it("strings with lone surrogates reach another node unchanged, among other strin
 });
 
 it("a later subscriber gets a last value of maxDepth, and a value that it could not get is refused", async () => {
-  await using world = new Simulation({
-    configure: ({ actors }) => void Object.assign(actors, { copyLocalCalls: false }),
-  });
+  await using world = new Simulation();
   const [a, b] = await world.form(2);
   const status = topic(a, "status", { keepLast: true });
   await world.clock.settle(status.publish(nested(256)));
@@ -49,7 +47,7 @@ it("a later subscriber gets a last value of maxDepth, and a value that it could 
   expect(reader.values).toEqual([nested(256)]);
 });
 
-it("with copyLocalCalls, a value that is too deep is refused with a code, and no node gets it", async () => {
+it("a value that is too deep is refused with a code, and no node gets it", async () => {
   await using world = new Simulation();
   const [a, b] = await world.form(2);
   const readers = [a, b].map((system) => new Reader(topic(system, "chat").subscribe()));

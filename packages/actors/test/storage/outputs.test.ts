@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
-import { DistributedActor } from "@rollcall/cluster/actors";
+import { carry, DistributedActor } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
@@ -146,10 +146,14 @@ describe("what leaves an entity", () => {
   });
 
   it("keeps the AsyncLocalStorage context of its call, and the callee does not inherit the gate", async () => {
-    await using world = new StoredWorld();
+    const request = new AsyncLocalStorage<string>();
+    const interceptors = [carry("request", request)];
+    await using world = new StoredWorld(
+      {},
+      { configure: ({ actors }) => void Object.assign(actors, { interceptors }) },
+    );
     const { box, system, witness, seen } = await stalled(world);
     world.store.recover();
-    const request = new AsyncLocalStorage<string>();
     let later = async () => {};
     const relay = system.spawn(Witness, () => {
       seen.push(request.getStore());

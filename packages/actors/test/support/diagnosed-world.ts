@@ -2,7 +2,7 @@ import { type ActorError, type ActorSettings, receptionKey } from "@rollcall/clu
 import { entities } from "@rollcall/entities";
 import { Box, StoredWorld } from "./stored-world.js";
 
-export const LAYOUTS = ["one node", "one node that copies", "two nodes"] as const;
+export const LAYOUTS = ["one node", "two nodes"] as const;
 
 class PlainBox extends Box {
   readonly #world: StoredWorld;
@@ -25,11 +25,7 @@ class PlainBox extends Box {
 
 /** One actor of each kind on the node `owner`, with the references of the node `caller`. Streams run the latest script. */
 export async function diagnosedWorld(layout: (typeof LAYOUTS)[number], settings: Partial<ActorSettings> = {}) {
-  const copyLocalCalls = layout === "one node that copies";
-  const world = new StoredWorld(
-    {},
-    { configure: ({ actors }) => void Object.assign(actors, { copyLocalCalls }, settings) },
-  );
+  const world = new StoredWorld({}, { configure: ({ actors }) => void Object.assign(actors, settings) });
   const { boxes, system: owner } = await world.add({ placement: undefined });
   const caller = layout === "two nodes" ? await world.start() : owner;
   if (caller !== owner) await world.join([caller], owner);

@@ -36,7 +36,7 @@ export class ErrorLog {
   readonly #node: Pick<ActorRuntimeContext, "clock" | "logger">;
   readonly #types: WireTypes;
   readonly #kinds = new Map<string, { readonly loggedAt: number; repeated: number }>();
-  /** Within a node, one error object can pass through several methods. Only the first has thrown it. */
+  /** A program can throw one error object several times, such as the rejection of a promise that it keeps. */
   readonly #seen = new WeakSet<object>();
 
   constructor(node: Pick<ActorRuntimeContext, "clock" | "logger">, types: WireTypes) {
@@ -108,10 +108,10 @@ export class ErrorLog {
   }
 }
 
-/** The field alone would end the warning, and hide that `instanceof` works only on the node of the actor. */
+/** The field alone would end the warning, and hide that `instanceof` fails for the caller. */
 function cureFor(error: object): string {
   const field = "give the error the field expected: true";
   const name = error instanceof Error ? registrableName(error) : undefined;
   if (name === undefined) return field;
-  return `${field}. Callers on other nodes catch a REMOTE_ERROR and no ${name}, unless you add ${registrationOf(error, name)} to settings.actors.types`;
+  return `${field}. Callers catch a REMOTE_ERROR and no ${name}, unless you add ${registrationOf(error, name)} to settings.actors.types`;
 }

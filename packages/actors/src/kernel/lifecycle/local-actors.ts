@@ -386,7 +386,7 @@ class SpawnedContext implements KeyedActorContext {
         bytes: 0,
         invoke: (watcher, _table, _name, scope) => {
           const tell = () => adopt(watcher.terminated?.(termination));
-          return scope === undefined ? tell() : inScope(scope, tell);
+          return detached(scope === undefined ? tell : () => inScope(scope, tell));
         },
         succeed: () => {},
         fail: (error) => logger.error({ actor: cell.name, err: error }, "a hook of an actor failed"),

@@ -5,6 +5,7 @@ import { DistributedActor } from "../definition/distributed-actor.js";
 import { type LastPart, type ListCursor, READ_MS, type StreamPart } from "../definition/stream-part.js";
 import { Refusal } from "../errors/actor-error.js";
 import { sizeOf } from "../values/check-size.js";
+import { snapshot } from "../values/snapshot.js";
 import type { ActorServices } from "./actor-services.js";
 import type { GeneratorRun, Step } from "./generator-run.js";
 
@@ -119,7 +120,8 @@ export class StreamSource extends DistributedActor.with("read", "end") {
       if (run.progress?.take() === false) continue;
       this.#needsCommit ||= run.isResumable && value !== run.progress?.entry;
       this.#taken++;
-      if (values.push(value) === 1) firstTurn = turns.turn;
+      // The generator goes on before the part is sent, and may change the value that it has yielded.
+      if (values.push(value === run.progress?.entry ? value : snapshot(value)) === 1) firstTurn = turns.turn;
     }
     return { values, isDone: false };
   }

@@ -240,23 +240,7 @@ describe("references", () => {
 });
 
 describe("calls to an actor of the same node", () => {
-  it("a local call returns the result, or fails with the thrown error itself", async () => {
-    await using world = await pair((settings) => {
-      settings.actors.copyLocalCalls = false;
-    });
-    expect(await world.settle(world.local.greet("me"))).toBe("Hello, me");
-    expect(await world.failure(world.local.fail("error", "too far"))).toBeInstanceOf(RangeError);
-  });
-
-  it("a local call passes values by reference", async () => {
-    await using world = await pair((settings) => {
-      settings.actors.copyLocalCalls = false;
-    });
-    const value = { list: [1], call: () => {} };
-    expect(await world.settle(world.local.echo(value))).toBe(value);
-  });
-
-  it("a local call copies values if the settings say so, as simulations do", async () => {
+  it("a local call copies its values, and refuses what a remote call refuses", async () => {
     await using world = await pair((settings) => {
       settings.actors.maxMessageBytes = 1_000;
     });

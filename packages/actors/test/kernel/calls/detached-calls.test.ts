@@ -31,11 +31,10 @@ class Stock extends DistributedActor.with("look", "ask", "follow", { queries: ["
   }
 }
 
-async function shop(detachLocalCalls: boolean | undefined) {
+async function shop() {
   const world = new SimulatedCluster({
     backend: true,
-    configure: ({ actors }) =>
-      void Object.assign(actors, { interceptors: [carry("tenant", tenant)] }, detachLocalCalls && { detachLocalCalls }),
+    configure: ({ actors }) => void Object.assign(actors, { interceptors: [carry("tenant", tenant)] }),
   });
   const system = await world.start();
   const stocks = entities(system).host("stock", { actor: Stock, store: true });
@@ -44,11 +43,8 @@ async function shop(detachLocalCalls: boolean | undefined) {
   return Object.assign(world, { singleton, stocks, system });
 }
 
-it.each([
-  { setting: true, expected: "undefined acme" },
-  { setting: undefined, expected: "open acme" },
-])("with detachLocalCalls $setting, each kind of local call sees $expected", async ({ expected, setting }) => {
-  await using world = await shop(setting);
+it("each kind of local call sees what carry passes on, and nothing else of its caller's context", async () => {
+  await using world = await shop();
   const { singleton, stocks, system } = world;
   const lookEverywhere = async () => {
     const results = [await stocks.get("cold").look(), await stocks.get("cold").look(), await stocks.get("cold").peek()];
@@ -57,26 +53,23 @@ it.each([
     return [results, seen()];
   };
   const outcome = await world.clock.settle(tenant.run("acme", () => transaction.run("open", lookEverywhere)));
-  expect(outcome).toEqual([Array(7).fill(expected), "open acme"]);
+  expect(outcome).toEqual([Array(7).fill("undefined acme"), "open acme"]);
 });
 
-describe("with detachLocalCalls", () => {
+describe("in local calls", () => {
   it("a method does not pass its own context to the actor that it calls", async () => {
-    await using world = await shop(true);
+    await using world = await shop();
     expect(await world.clock.settle(world.stocks.get("a").ask("b"))).toBe("undefined undefined");
   });
 
   it("a query still cannot write, and a deadlock is still named", async () => {
-    await using world = await shop(true);
+    await using world = await shop();
     await expect(world.clock.settle(world.stocks.get("a").scribble())).rejects.toThrow(/query/);
     await expect(world.clock.settle(world.stocks.get("a").ask("a"))).rejects.toThrow("wait for");
   });
 
   it("a call to another actor still waits until the writes of its caller are stored", async () => {
-    await using world = new StoredWorld(
-      {},
-      { configure: ({ actors }) => void Object.assign(actors, { detachLocalCalls: true }) },
-    );
+    await using world = new StoredWorld();
     const { boxes } = await world.add();
     await world.outcome(boxes.get("b").add(0));
     const stored = await world.run(boxes.get("a"), (storage) => {

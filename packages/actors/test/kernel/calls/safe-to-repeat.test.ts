@@ -124,13 +124,12 @@ const REMOTE: readonly Case[] = [
 ];
 
 describe.each([
-  ["on another node", "remote", false, [...ANYWHERE, ...REMOTE]],
-  ["on this node", "local", false, ANYWHERE],
-  ["on this node, with copies", "local", true, ANYWHERE],
-] as const)("whether a call to an actor %s is safe to repeat", (_, place, copyLocalCalls, cases) => {
+  ["on another node", "remote", [...ANYWHERE, ...REMOTE]],
+  ["on this node", "local", ANYWHERE],
+] as const)("whether a call to an actor %s is safe to repeat", (_, place, cases) => {
   it.each(cases)("if %s (%s), the answer is %s", async (_, code, isSafe, call) => {
     await using world = await pair((settings) => {
-      Object.assign(settings.actors, { copyLocalCalls, mailboxSize: 2, maxMessageBytes: 2_000_000 });
+      Object.assign(settings.actors, { mailboxSize: 2, maxMessageBytes: 2_000_000 });
     });
     const error = await world.failure(call(world, world[place]) as Promise<unknown>);
     world.actor.release();

@@ -76,11 +76,11 @@ class Room extends DistributedActor.with("listen", "count", "deaf", "polite", "t
   }
 }
 
-async function scene(isCarried = true) {
+async function scene() {
   const warnings: unknown[] = [];
   const simulation = new Simulation({
     configure: (settings) => {
-      if (isCarried) settings.actors.interceptors = [carry("tenant", tenant)];
+      settings.actors.interceptors = [carry("tenant", tenant)];
       const warn = (details: unknown) => void warnings.push(details);
       settings.logger = { debug() {}, info() {}, warn, error: warn };
     },
@@ -151,7 +151,7 @@ describe.each(["local", "remote"] as const)("a stream of a %s actor", (which) =>
   });
 
   it("runs in the context in which its method was called, wherever it is read", async () => {
-    await using world = await scene(which === "remote");
+    await using world = await scene();
     const stream = tenant.run("acme", () => world[which].tenants());
     for (const reader of ["first", "second"]) {
       expect((await world.clock.settle(tenant.run(reader, () => stream.next()))).value).toBe("acme");

@@ -222,11 +222,7 @@ describe("a stream of a singleton that moves", () => {
   });
 
   it("is not opened again if its generator fails because another actor is unknown", async () => {
-    await using world = new Simulation({
-      configure: (settings) => {
-        settings.actors.copyLocalCalls = false;
-      },
-    });
+    await using world = new Simulation();
     const [a] = await world.form(2);
     let runs = 0;
     class Relay extends DistributedActor.with("relay") {
@@ -236,7 +232,7 @@ describe("a stream of a singleton that moves", () => {
       }
     }
     const first = a.singleton.host("relay", Relay).relay()[Symbol.asyncIterator]().next();
-    await expect(world.clock.settle(first)).rejects.toMatchObject({ code: "UNKNOWN_ACTOR" });
+    await expect(world.clock.settle(first)).rejects.toMatchObject({ remote: { code: "UNKNOWN_ACTOR" } });
     expect(runs).toBe(1);
   });
 });

@@ -166,14 +166,8 @@ describe("errors that methods throw", () => {
     expect(error).not.toBe(thrown);
   });
 
-  it("a caller on the same node catches a thrown value that cannot be read", async () => {
-    await using world = await pair((settings) => {
-      settings.actors.copyLocalCalls = false;
-    });
-    const call = world.here.spawn(Shop).order("unreadable");
-    // In a list, because a promise reads `then` of its value.
-    const caught = call.catch((thrown: unknown) => Promise.reject([thrown]));
-    const [thrown] = (await world.failure(caught)) as unknown as unknown[];
-    expect(thrown === THROWN.unreadable).toBe(true);
+  it("a caller on the same node gets REMOTE_ERROR for a thrown value that cannot be read", async () => {
+    await using world = await pair();
+    expect(await world.failure(world.here.spawn(Shop).order("unreadable"))).toMatchObject({ code: "REMOTE_ERROR" });
   });
 });

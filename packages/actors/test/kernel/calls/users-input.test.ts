@@ -11,14 +11,14 @@ describe("a large text in the arguments of local calls", () => {
   const TEXT = "x".repeat(100_000);
   const HIDDEN: [string, unknown][] = [
     ["inside 32 lists", nested(32, TEXT)],
-    ["inside 100,000 lists", nested(100_000, TEXT)],
+    ["inside 250 lists", nested(250, TEXT)],
     ["after 10,000 numbers", [...Array(10_000).fill(0), TEXT.repeat(2)]],
     ["in the last of 5,000 fields", { ...Array(5_000).fill({}), last: { TEXT } }],
   ];
 
   it.each(HIDDEN)("counts against maxWaitingCallBytes %s", async (_, body) => {
     await using world = await pair(({ actors }) => {
-      Object.assign(actors, { copyLocalCalls: false, maxWaitingCallBytes: 2_000_000 });
+      Object.assign(actors, { maxWaitingCallBytes: 2_000_000 });
     });
     const held = world.local.hold("a");
     await world.simulation.clock.advance(1);
@@ -30,30 +30,9 @@ describe("a large text in the arguments of local calls", () => {
     expect(outcomes.lastIndexOf("accepted")).toBeLessThan(8);
   });
 
-  it("does not count if the argument only leads into the structures of the program", async () => {
-    await using world = await pair(({ actors }) => {
-      Object.assign(actors, { copyLocalCalls: false, maxWaitingCallBytes: 2_000_000 });
-    });
-    const cache = nested(40, TEXT.repeat(10));
-    const application: Record<string, unknown> = { cache };
-    application.routes = [{ application }];
-    const service = new (class Service {
-      readonly cache = cache;
-    })();
-    const held = world.local.hold("a");
-    await world.simulation.clock.advance(1);
-    const rows = [...Array(3_000).fill(0), ...Array(100).fill({ text: TEXT.slice(90_000) })];
-    const calls = [application, service, rows].flatMap((each) =>
-      Array.from({ length: 5 }, () => world.local.echo(each)),
-    );
-    await world.simulation.clock.advance(1);
-    world.actor.release();
-    expect(await world.settle(Promise.all([held, ...calls]))).toHaveLength(16);
-  });
-
   it("counts against maxMessageBytes inside 40 lists, as it does on another node", async () => {
     await using world = await pair(({ actors }) => {
-      Object.assign(actors, { copyLocalCalls: false, maxMessageBytes: 50_000 });
+      Object.assign(actors, { maxMessageBytes: 50_000 });
     });
     for (const greeter of [world.local, world.remote])
       expect(await world.failure(greeter.echo(nested(40, TEXT)))).toMatchObject({ code: "TOO_LARGE" });

@@ -106,7 +106,7 @@ describe("between two nodes", () => {
   });
 });
 
-it("the warning for an error of the program's own class says that other nodes do not catch that class", async () => {
+it("the warning for an error of the program's own class says that callers do not catch that class", async () => {
   class OutOfStock extends Error {}
   await using world = await diagnosedWorld("one node");
   await world.failure(world.call(world.refs.entity, () => Promise.reject(new OutOfStock())));

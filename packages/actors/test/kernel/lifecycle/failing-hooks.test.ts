@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { ClusterSettings } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { type CallInterceptor, DistributedActor, wireType } from "../../../src/index.js";
+import { type CallInterceptor, carry, DistributedActor, wireType } from "../../../src/index.js";
 import { actorsOf } from "../../../src/internal.js";
 import { pair } from "../../support/pair.js";
 
@@ -136,6 +136,8 @@ describe("interceptors", () => {
 
 describe("a method that returns a thenable, as query builders are", () => {
   const user = new AsyncLocalStorage<string>();
+  const carryUser = ({ actors }: ClusterSettings) =>
+    void Object.assign(actors, { interceptors: [carry("user", user)] });
 
   class Orders extends DistributedActor.with("query", "pooled", "user", "strict") {
     query(): PromiseLike<string | undefined> {
@@ -163,8 +165,8 @@ describe("a method that returns a thenable, as query builders are", () => {
     return { then } as PromiseLike<T>;
   }
 
-  it("the thenable runs in the context of its local caller", async () => {
-    await using world = await pair();
+  it("the thenable runs in the context of its call", async () => {
+    await using world = await pair(carryUser);
     const orders = world.there.spawn(Orders);
     expect(await world.settle(user.run("ann", () => orders.query()))).toBe("ann");
   });
@@ -177,7 +179,7 @@ describe("a method that returns a thenable, as query builders are", () => {
   });
 
   it("a result that throws when it is inspected fails its call, and the actor handles the next one", async () => {
-    await using world = await pair();
+    await using world = await pair(carryUser);
     const orders = world.there.spawn(Orders);
     expect(await world.failure(orders.strict())).toMatchObject({ remote: { message: "there is no then" } });
     expect(await world.settle(user.run("ann", () => orders.user()))).toBe("ann");

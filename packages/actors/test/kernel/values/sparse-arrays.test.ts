@@ -55,10 +55,8 @@ const BODIES: [string, (sparse: (holes: number) => unknown[]) => unknown][] = [
 ];
 
 describe.each(BODIES)("%s", (_, make) => {
-  it.each([true, false])("is refused at once by each call, with copyLocalCalls %s", async (copyLocalCalls) => {
-    await using world = await pair(({ actors }) => {
-      actors.copyLocalCalls = copyLocalCalls;
-    });
+  it("is refused at once by each call", async () => {
+    await using world = await pair();
     for (const greeter of [world.local, world.remote, withOptions(world.remote, { idempotencyKey: "a" })]) {
       const { seen, sparse } = watched();
       expect(await world.failure(greeter.echo(make(sparse)))).toMatchObject(TOO_LARGE);

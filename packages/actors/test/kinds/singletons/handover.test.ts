@@ -37,11 +37,7 @@ function recordErrors(into: string[]): Logger {
 
 describe("the state of singletons", () => {
   it("a state that is larger than a message is handed over in parts", async () => {
-    await using simulation = new Simulation({
-      configure: (settings) => {
-        settings.actors.copyLocalCalls = false;
-      },
-    });
+    await using simulation = new Simulation();
     const [a, b] = await simulation.form(2);
     const [box] = [a, b].map(({ singleton }) => singleton.host("box", Box));
     const content = Array.from({ length: 5_000 }, (_, at) => `line ${at} ${"x".repeat(1_000)}`);
@@ -95,15 +91,19 @@ describe("the state of singletons", () => {
     await using simulation = new Simulation({
       configure: (settings) => {
         settings.logger = recordErrors(errors);
-        settings.actors.copyLocalCalls = false;
       },
     });
     const b = await simulation.start({ host: "10.0.0.8" });
     const c = await simulation.start({ host: "10.0.0.9" });
     await simulation.join([c], b);
     await simulation.united([b, c]);
-    const box = b.singleton.host("box", Box);
-    const content = { greet: () => "hello" };
+    class GreetingBox extends Box {
+      override onPassivate(): unknown {
+        return this.get() === "a greeting" ? { greet: () => "hello" } : this.get();
+      }
+    }
+    const box = b.singleton.host("box", GreetingBox);
+    const content = "a greeting";
     await simulation.clock.settle(box.put(content));
     const a = await simulation.start({ host: "10.0.0.1" });
     a.singleton.host("box", Box);
