@@ -29,7 +29,10 @@ class Post extends DistributedActor.with("read", "tag", "fail", "count", "keysOf
   }
 }
 
-describe.each(["here", "there"] as const)("for a caller %s", (place) => {
+describe.each([
+  ["another node", "here"],
+  ["the actor's node", "there"],
+] as const)("for a caller on %s", (_, place) => {
   async function blog() {
     const world = await pair();
     return Object.assign(world, { post: world[place].resolve(Post, String(world.there.spawn(Post))) });

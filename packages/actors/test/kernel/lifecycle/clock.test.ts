@@ -37,6 +37,7 @@ describe("when an actor stops", () => {
   function loggingWorld() {
     const errors: unknown[] = [];
     const world = new Simulation({
+      backend: true,
       configure(settings) {
         settings.leadership.minimumMembers = 1;
         settings.logger = { ...quietLogger, error: (details) => void errors.push(details) };
@@ -45,29 +46,31 @@ describe("when an actor stops", () => {
     return Object.assign(world, { errors });
   }
 
-  it("a loop of timers ends after one more round, and the log says so", async () => {
+  it("the loop of a singleton that has moved ends after one more round, and the log says so", async () => {
     await using world = loggingWorld();
     const polls: string[] = [];
     class Poller extends DistributedActor.with("poll") {
+      override onStart(): void {
+        this.poll();
+      }
       poll(): void {
         polls.push(this.context.id.node.host);
         this.context.clock.schedule(1_000, () => this.poll());
       }
+      override onStop(): void {
+        polls.push("stopped");
+      }
     }
-    const [a, b] = await world.form(2);
-    const [poller] = [a, b].map(({ singleton }) => singleton.host("poller", Poller));
-    await world.clock.settle(poller?.poll() as Promise<void>);
-    await world.clock.advance(3_500);
-    const worker = b.spawn(Poller);
-    await world.clock.settle(worker.poll());
-    await world.clock.settle(Promise.all([b.stopActor(worker), a.shutdown()]));
-    polls.length = 0;
-    await world.clock.advance(10_000);
-    expect(polls.filter((host) => host === b.cluster.self.host)).toHaveLength(1);
-    expect(polls.length).toBeLessThanOrEqual(2);
-    expect(world.errors).toContainEqual(
-      expect.objectContaining({ callback: "timer", err: expect.objectContaining({ code: "ACTOR_STOPPED" }) }),
-    );
+    const first = await world.start({ host: "10.0.0.9" });
+    first.singleton.host("poller", Poller);
+    await world.clock.advance(20_500);
+    // The node with the lower address becomes the leader, and the singleton moves there.
+    const second = await world.start({ host: "10.0.0.1" });
+    second.singleton.host("poller", Poller);
+    await world.clock.advance(30_000);
+    expect(polls.at(-1)).toBe("10.0.0.1");
+    expect(polls.slice(polls.indexOf("stopped")).filter((host) => host === "10.0.0.9")).toHaveLength(1);
+    expect(world.errors).toMatchObject([{ callback: "timer", err: { code: "ACTOR_STOPPED" } }]);
   });
 
   it("a loop and a stream that sleep reach their finally, and a timeout that was not needed is no error", async () => {

@@ -26,7 +26,10 @@ class Page extends DistributedActor.with("render") {
   }
 }
 
-describe.each(["here", "there"] as const)("for a caller %s", (place) => {
+describe.each([
+  ["another node", "here"],
+  ["the actor's node", "there"],
+] as const)("for a caller on %s", (_, place) => {
   it("the user that a method sets with enterWith does not reach the calls of a guest", async () => {
     await using world = await pair();
     const spawn = () => world[place].resolve(Page, String(world.there.spawn(Page)));

@@ -36,7 +36,10 @@ async function searching(place: "here" | "there") {
   return Object.assign(world, { aborted, advance, connection, spawn });
 }
 
-describe.each(["here", "there"] as const)("for a caller %s", (place) => {
+describe.each([
+  ["another node", "here"],
+  ["the actor's node", "there"],
+] as const)("for a caller on %s", (_, place) => {
   it.each(["ada", "bob"])("after an await, only the call of %s sees that its caller has given up", async (leaver) => {
     await using world = await searching(place);
     const [search, stop] = [world.spawn(true), new AbortController()];
