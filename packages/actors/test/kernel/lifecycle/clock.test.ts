@@ -71,6 +71,9 @@ describe("when an actor stops", () => {
     expect(polls.at(-1)).toBe("10.0.0.1");
     expect(polls.slice(polls.indexOf("stopped")).filter((host) => host === "10.0.0.9")).toHaveLength(1);
     expect(world.errors).toMatchObject([{ callback: "timer", err: { code: "ACTOR_STOPPED" } }]);
+    // The loop of the second node has to end before the simulation does.
+    await world.clock.settle(Promise.all([first.shutdown(), second.shutdown()]));
+    await world.clock.advance(3_000);
   });
 
   it("a loop and a stream that sleep reach their finally, and a timeout that was not needed is no error", async () => {

@@ -98,20 +98,22 @@ describe("the state of singletons", () => {
     await simulation.join([c], b);
     await simulation.united([b, c]);
     class GreetingBox extends Box {
-      override onPassivate(): unknown {
-        return this.get() === "a greeting" ? { greet: () => "hello" } : this.get();
+      override put(content: unknown): void {
+        super.put(content === "a greeting" ? { greet: () => "hello" } : content);
+      }
+      override get(): unknown {
+        return Object(super.get()).greet?.() ?? super.get();
       }
     }
     const box = b.singleton.host("box", GreetingBox);
-    const content = "a greeting";
-    await simulation.clock.settle(box.put(content));
+    await simulation.clock.settle(box.put("a greeting"));
     const a = await simulation.start({ host: "10.0.0.1" });
     a.singleton.host("box", Box);
     await simulation.join([a], b);
     await simulation.united([a, b, c]);
     await simulation.clock.advance(3_000);
     expect(await simulation.clock.settle(box.where())).toBe(hostOf(b));
-    expect(await simulation.clock.settle(box.get())).toBe(content);
+    expect(await simulation.clock.settle(box.get())).toBe("hello");
     const { host } = b.cluster.explain().actors?.singletons[0] ?? {};
     expect(host).toMatchObject({ phase: "active", problem: expect.stringContaining("function") });
     expect(errors).toContain("a singleton cannot move: its state cannot be handed over");
