@@ -1,7 +1,8 @@
 import { quietLogger } from "@rollcall/cluster";
+import type { Clock } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
-import { type ActorContext, DistributedActor } from "../../../src/index.js";
+import { DistributedActor } from "../../../src/index.js";
 import { pair } from "../../support/pair.js";
 
 const HOUR_MS = 3_600_000;
@@ -32,7 +33,8 @@ it("the time and the timers of an actor follow the virtual time of its node", as
 });
 
 describe("when an actor stops", () => {
-  const sleep = ({ clock }: ActorContext, ms: number) => new Promise<void>((resolve) => clock.schedule(ms, resolve));
+  const sleep = ({ clock }: { clock: Clock }, ms: number) =>
+    new Promise<void>((resolve) => clock.schedule(ms, resolve));
 
   function loggingWorld() {
     const errors: unknown[] = [];
