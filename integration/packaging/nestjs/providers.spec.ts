@@ -79,6 +79,10 @@ it("a process that only calls entities needs none of their providers", async () 
   expect(module.get<EntityRefs<Cart>>(entitiesToken("cart")).ownerOf("a")).toBeUndefined();
 });
 
+it("forRootAsync refuses an option that it does not have", () => {
+  expect(() => RollcallModule.forRootAsync({ useClass: Pool } as never)).toThrow("has no option useClass");
+});
+
 it("forRootAsync takes its options from a provider, and warnings go to Nest's logger", async () => {
   @Module({ providers: [{ provide: "name", useValue: "orders" }], exports: ["name"] })
   class Config {}

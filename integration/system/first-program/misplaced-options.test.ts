@@ -1,10 +1,10 @@
-import { ClusterSystem, quietLogger } from "@rollcall/cluster";
-import { DistributedActor } from "@rollcall/cluster/actors";
-import { entities } from "@rollcall/entities";
-import { managementServer } from "@rollcall/management";
+import { ClusterSystem } from "@rollcall/cluster";
+import { faultProxy } from "@rollcall/conformance";
+import { clusterMetrics, managementServer } from "@rollcall/management";
+import { openTelemetry } from "@rollcall/opentelemetry";
 import { postgresBackend } from "@rollcall/postgres";
-import { SimulatedCluster } from "@rollcall/testkit";
-import { expect, it, vi } from "vitest";
+import { SimulatedCluster, simulate } from "@rollcall/testkit";
+import { expect, it } from "vitest";
 
 it("settings that are passed as an object get an example of the function", async () => {
   await expect(ClusterSystem.start("shop", {} as never)).rejects.toMatchObject({
@@ -26,27 +26,18 @@ it("managementServer offers its own options for a misspelt one", async () => {
   await expect(managementServer(await world.start(), { prot: 1 } as never)).rejects.toThrow(/\bport\b/);
 });
 
-it("a simulated cluster warns of a misspelt option", async () => {
-  using write = vi.spyOn(console, "error");
-  await using _world = new SimulatedCluster({ backnd: true } as never);
-  expect(String(write.mock.calls)).toContain("has no option backnd");
-});
+type Use = (options: never, world: SimulatedCluster) => unknown;
 
-it("a host warns if the option store has become an argument of the constructor", async () => {
-  class Cart extends DistributedActor.with("add") {
-    add(): void {}
-  }
-  const warn = vi.fn();
-  await using world = new SimulatedCluster({
-    configure: (settings) => {
-      settings.logger = { ...quietLogger, warn };
-    },
-  });
-  const system = await world.start();
-  const options = [{ store: true }] as unknown as [];
-  entities(system).host("cart", Cart, ...options);
-  system.singleton.host("till", Cart, ...options);
-  expect(warn.mock.calls).toEqual(
-    ["cart", "till"].map((type) => [expect.objectContaining({ type }), expect.stringContaining("nothing is stored")]),
-  );
+it.each<[string, string, Use]>([
+  ["SimulatedCluster", "backnd", (options) => new SimulatedCluster(options)],
+  ["start", "configur", (options, world) => world.start(options)],
+  ["simulate", "invariant", (options) => simulate(options)],
+  ["join", "attempts", async (options, world) => (await world.start()).cluster.join("10.0.0.2:7337", options)],
+  ["clusterMetrics", "register", async (options, world) => clusterMetrics(await world.start(), options)],
+  ["openTelemetry", "provider", (options) => openTelemetry(options)],
+  ["faultProxy", "proxyPort", (options) => faultProxy(options)],
+])("%s refuses the unknown option %s", async (owner, name, use) => {
+  await using world = new SimulatedCluster();
+  const attempt = async () => await use({ [name]: 1 } as never, world);
+  await expect(world.clock.settle(attempt())).rejects.toThrow(`${owner} has no option ${name}`);
 });

@@ -1,4 +1,4 @@
-import { type Endpoint, formatEndpoint, isHost, isPort } from "@rollcall/core";
+import { checkOptionNames, type Endpoint, formatEndpoint, isHost, isPort } from "@rollcall/core";
 import type { JoinOutcome } from "./collaborators.js";
 import { JoinError } from "./join-error.js";
 import type { JoinAnswer, JoinEvent } from "./join-event.js";
@@ -29,7 +29,9 @@ export class JoinRequests {
     this.#tell = tell;
   }
 
-  async add(endpoint: Endpoint, { maxAttempts, signal }: JoinRequestOptions): Promise<RequestOutcome> {
+  async add(endpoint: Endpoint, options: JoinRequestOptions): Promise<RequestOutcome> {
+    checkOptionNames("join", options, ["maxAttempts", "signal"], (why) => new JoinError("INVALID_OPTION", why));
+    const { maxAttempts, signal } = options;
     if (typeof endpoint?.host !== "string" || !isHost(endpoint.host) || !isPort(endpoint.port)) {
       const shown = JSON.stringify(endpoint);
       throw new JoinError(

@@ -1,6 +1,7 @@
 import { type DynamicModule, type FactoryProvider, Inject, Module, type ModuleMetadata } from "@nestjs/common";
 import { HttpAdapterHost, ModulesContainer } from "@nestjs/core";
 import { ClusterError, ClusterSystem } from "@rollcall/cluster";
+import { checkOptionNames } from "@rollcall/core";
 import { RollcallHealthIndicator } from "./health-indicator.js";
 import { Lifecycle, untilStarted } from "./lifecycle.js";
 import { type RollcallOptions, startSystem } from "./node-settings.js";
@@ -33,7 +34,10 @@ export class RollcallModule {
     return RollcallModule.forRootAsync({ useFactory: () => options });
   }
 
-  static forRootAsync({ imports = [], inject = [], useFactory }: RollcallAsyncOptions): DynamicModule {
+  static forRootAsync(options: RollcallAsyncOptions): DynamicModule {
+    const names = ["imports", "inject", "useFactory"];
+    checkOptionNames("RollcallModule.forRootAsync", options, names, (why) => new ClusterError("INVALID_SETTING", why));
+    const { imports = [], inject = [], useFactory } = options;
     return {
       module: RollcallModule,
       global: true,

@@ -9,7 +9,7 @@ const SECRETS = 4;
 
 /** Runs the scenario of one seed. With `onTrace`, a failing scenario is not shortened. */
 export async function runScenario(
-  { seed, twice, check, ...task }: Task,
+  { check, nodes, operations, plannedMoves, seed, shrinkAttempts, steps, twice }: Task,
   onTrace?: (line: string) => void,
 ): Promise<Report> {
   const configure = (settings: ClusterSettings) => {
@@ -18,11 +18,15 @@ export async function runScenario(
   let program: EntitiesProgram | undefined;
   let fenced: FencedProgram | undefined;
   const options: Omit<SimulationOptions, "seed"> = {
-    ...task,
+    nodes,
+    steps,
+    ...(plannedMoves !== undefined && { plannedMoves }),
+    ...(operations !== undefined && { operations }),
+    ...(shrinkAttempts !== undefined && { shrinkAttempts }),
     configure,
     // A failing scenario is repeated, each time with a new program.
     invariants: () => {
-      program = new EntitiesProgram({ seed, isPlanned: task.plannedMoves === true, onTrace });
+      program = new EntitiesProgram({ seed, isPlanned: plannedMoves === true, onTrace });
       fenced = new FencedProgram(seed);
       return [...program.invariants, ...fenced.invariants];
     },

@@ -1,4 +1,5 @@
-import type { ClusterSystem } from "@rollcall/cluster";
+import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
+import { checkOptionNames } from "@rollcall/core";
 import { requireSameVersion } from "@rollcall/core/internal";
 import { register } from "prom-client";
 import type { MetricsRegistry } from "./metrics-registry.js";
@@ -35,6 +36,7 @@ const REGISTERED = new WeakMap<MetricsRegistry, RegisteredMetrics>();
  */
 export function clusterMetrics(system: ClusterSystem, options: MetricsOptions = {}): ClusterMetrics {
   requireSameVersion("@rollcall/management", system);
+  checkOptionNames("clusterMetrics", options, ["registry"], (why) => new ClusterError("INVALID_SETTING", why));
   const { registry = register } = options;
   const metrics = REGISTERED.get(registry) ?? new RegisteredMetrics(registry);
   REGISTERED.set(registry, metrics);

@@ -1,4 +1,5 @@
-import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { ClusterError, type ClusterSettings, type ClusterSystem } from "@rollcall/cluster";
+import { checkOptionNames } from "@rollcall/core";
 import type { Invariant, Scene, Violation } from "./invariant.js";
 import { makeScenario } from "./make-scenario.js";
 import type { Operation } from "./operation.js";
@@ -29,12 +30,29 @@ export interface SimulationOptions extends ScenarioOptions {
   readonly shrinkAttempts?: number;
 }
 
+const OPTION_NAMES = [
+  "seed",
+  "nodes",
+  "steps",
+  "plannedMoves",
+  "operations",
+  "configure",
+  "onStart",
+  "onTrace",
+  "invariants",
+  "checks",
+  "agreeWithinMs",
+  "downsTheDead",
+  "shrinkAttempts",
+] satisfies (keyof SimulationOptions)[];
+
 /**
  * Runs one random scenario of a cluster in virtual time and checks the invariants throughout.
  *
  * @throws SimulationFailure on a violation; its message says how to reproduce it
  */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
+  checkOptionNames("simulate", options, OPTION_NAMES, (why) => new ClusterError("INVALID_SETTING", why));
   const { seed, shrinkAttempts = 300 } = options;
   const scenario = makeScenario(seed, options);
   const { operations = scenario.operations } = options;

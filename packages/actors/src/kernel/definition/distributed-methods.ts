@@ -1,4 +1,4 @@
-import { describeValue } from "@rollcall/core";
+import { checkOptionNames, describeValue } from "@rollcall/core";
 import { ActorError, Refusal } from "../errors/actor-error.js";
 import type { ActorClass, ActorContract } from "./actor-class.js";
 import { type AnyActor, type MethodsOf, NAMES, QUERIES } from "./distributed-actor.js";
@@ -45,6 +45,7 @@ const MARK = Symbol.for("@rollcall/cluster.distributed");
  * support standard decorators. The type stripping of Node.js does not.
  */
 export function distributed(options: DistributedOptions = {}) {
+  checkOptionNames("@distributed()", options, ["parameters", "query"], (why) => new ActorError("INVALID_OPTION", why));
   return <This extends AnyActor, Name extends MethodsOf<This>>(
     method: (this: This, ...args: never[]) => unknown,
     _context: ClassMethodDecoratorContext<This> & { readonly name: Name; readonly static: false },

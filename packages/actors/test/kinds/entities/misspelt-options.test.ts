@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
+import { DistributedActor, distributed, withOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { StoredWorld } from "../../support/stored-world.js";
 
 class Echo extends DistributedActor.with("echo") {
@@ -12,34 +12,32 @@ class Echo extends DistributedActor.with("echo") {
 
 type Use = (system: ClusterSystem, options: object) => unknown;
 
-describe("a misspelt option of a spawn, a singleton or a proxy", () => {
+describe("a misspelt option", () => {
   it.each<[string, Use, string, string]>([
-    ["spawn", (system, options) => system.spawn({ actor: Echo, ...options }).echo(), "mailboxsize", "mailboxSize"],
+    ["spawn", (system, options) => system.spawn({ actor: Echo, ...options }), "mailboxsize", "mailboxSize"],
     [
       "singleton.host",
-      (system, options) => system.singleton.host("echo", { actor: Echo, ...options }).echo(),
+      (system, options) => system.singleton.host("echo", { actor: Echo, ...options }),
       "stor",
       "store",
     ],
     ["entities().proxy", (system, options) => entities(system).proxy("echo", Echo, options), "placment", "placement"],
-  ])("of %s gives one warning with the right name, and the program goes on", async (owner, use, typed, meant) => {
+    ["withOptions", (system, options) => withOptions(system.spawn(Echo), options), "idempotencykey", "idempotencyKey"],
+    ["@distributed()", (_, options) => distributed(options), "parameter", "parameters"],
+  ])("of %s is refused with the right name, unless its value is undefined", async (owner, use, typed, meant) => {
     await using world = new StoredWorld();
     const { system } = await world.add();
-    for (const options of [{}, { [typed]: 1 }, { [typed]: 1 }])
-      await world.clock.settle(Promise.resolve(use(system, options)));
-    expect(world.logged).toEqual([
-      { option: typed, message: expect.stringContaining(`${owner} has no option ${typed}`) },
-    ]);
-    expect(world.logged[0]?.message).toContain(`Did you mean ${meant}?`);
+    const refused = () => use(system, { [typed]: 1 });
+    const message = expect.stringContaining(`${owner} has no option ${typed}`);
+    expect(refused).toThrow(expect.objectContaining({ code: "INVALID_OPTION", message }));
+    expect(refused).toThrow(`Did you mean ${meant}?`);
+    expect(() => use(system, { [typed]: undefined })).not.toThrow();
   });
 
-  it("of withOptions gives one warning of the process", async () => {
+  it("of the entries of a list is refused", async () => {
     await using world = new StoredWorld();
-    const echo = (await world.add()).system.spawn(Echo);
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    for (const _ of [1, 2])
-      expect(await world.outcome(withOptions(echo, { timeout: 1 } as object).echo())).toBe("echo");
-    expect(warn.mock.calls).toEqual([[expect.stringContaining("Did you mean timeoutMs?")]]);
+    const box = (await world.add()).boxes.get("a");
+    const reading = world.call(box, (storage) => void storage.list("log").entries({ reversed: true } as object));
+    await expect(world.clock.settle(reading)).rejects.toThrow("Did you mean reverse?");
   });
 });
