@@ -16,7 +16,7 @@ const MACHINES = 5;
 const STEP_MS = 500;
 
 /** Starts a node that owns registers and writes to all of them. Resolves when it is up. */
-async function startNode(site: Site, machine: number, formationOf = 1): Promise<NodeProcess<RegisterEvent>> {
+async function startNode(site: Site, machine: number, formationOf = 3): Promise<NodeProcess<RegisterEvent>> {
   const setup: RegisterSetup = { host: addressOf(machine), contacts: contactsOf(MACHINES), formationOf };
   const node = new NodeProcess<RegisterEvent>(PROGRAM, { ...site.machine(machine).processOptions, setup });
   await node.firstEvent("up");
@@ -30,8 +30,8 @@ async function leave(node: Child): Promise<void> {
 describe.skipIf(namespaces === undefined)("registers that are entities, written by all nodes", () => {
   it("lose no write, and no call fails, while nodes restart, join and leave", { timeout: 300_000 }, async (test) => {
     const site = await Site.create(MACHINES, test.onTestFinished);
-    const start = (machine: number, formationOf?: number) => startNode(site, machine, formationOf);
-    const nodes = await Promise.all([1, 2, 3].map((machine) => start(machine, 3)));
+    const start = (machine: number) => startNode(site, machine);
+    const nodes = await Promise.all([1, 2, 3].map((machine) => start(machine)));
     const all = [...nodes];
     await pause(STEP_MS);
     for (const [at, node] of nodes.entries()) {

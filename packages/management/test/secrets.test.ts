@@ -62,7 +62,7 @@ it("the errors of calls, alarms, workers and stores reach no report and no log l
   await using world = new ManagedCluster();
   const [a] = await world.form(2);
   world.manage([a], { metrics: { registry: new Registry() } });
-  workers(a).host("consumer", { actor: Order, count: 1 });
+  workers(a).host("consumer", { actor: Order, count: 1, store: false });
   const orders = entities(a).host("order", { actor: Order, store: world.storeOf(a), exposeValues: true });
   const store = { name: url, claim: fail, commit: fail, due: fail, keys: fail };
   const stored = entities(a).host("stored", { actor: Order, store });

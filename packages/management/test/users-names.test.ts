@@ -63,7 +63,7 @@ it.each([...NAMES, "\ud800"])("a topic named %j does not break the reports that 
   const [a, b] = await world.form(2);
   for (const node of [a, b]) world.manage([node], { metrics: { registry: new Registry() } });
   topic(a, name).subscribe();
-  entities(a).host("__proto__", Cart);
+  entities(a).host("__proto__", { actor: Cart, store: false });
   await world.clock.advance(5_000);
 
   const { nodes } = (await world.ask(b, "/nodes")).report;

@@ -3,7 +3,7 @@
  * and schedules jobs. Prints {@link NodeLine}s as JSON. The settings are the defaults, except for the strategy.
  */
 
-import { ClusterSystem, leaseMajority } from "@rollcall/cluster";
+import { ClusterSystem, keepEachSide, leaseMajority } from "@rollcall/cluster";
 import type { ActorRef } from "@rollcall/cluster/actors";
 import type { Backend } from "@rollcall/core/backend";
 import type { Store } from "@rollcall/core/store";
@@ -49,7 +49,10 @@ const system = await ClusterSystem.start(SYSTEM, (settings) => {
     return;
   }
   settings.discovery = other?.discovery ?? postgresDiscovery({ service: SYSTEM, url });
-  if (strategy === "default") return;
+  if (strategy === "default") {
+    settings.downing = keepEachSide();
+    return;
+  }
   settings.lease = other?.lease ?? postgresLease({ service: SYSTEM, url });
   settings.downing = leaseMajority();
 });

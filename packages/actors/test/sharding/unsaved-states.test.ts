@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { DistributedActor } from "@rollcall/cluster/actors";
+import { type ActorRef, DistributedActor, type HostStorageOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
@@ -13,11 +13,14 @@ class Counter extends DistributedActor.with("add", "saveLater") {
   saveLater(): void {
     late = () => this.context.storage.set("count", this.count);
   }
+}
+
+class CachingCounter extends Counter {
   onActivate(count = 0): void {
     this.count = count;
   }
-  onPassivate(): number | undefined {
-    return this.count || undefined;
+  onPassivate(): number {
+    return this.count;
   }
 }
 
@@ -34,89 +37,121 @@ function loggingWorld() {
   return Object.assign(world, { warnings });
 }
 
-type Options = { readonly store?: true; readonly actor?: typeof Counter };
-const KINDS = {
-  entity: (system: ClusterSystem, options: Options) =>
+type Spec = HostStorageOptions & { readonly actor: typeof Counter };
+type Host = (system: ClusterSystem, spec: Spec, ...args: unknown[]) => ActorRef<Counter>;
+const KINDS: Record<string, Host> = {
+  "an entity": (system, spec, ...args) =>
     entities(system)
-      .host("counter", { actor: Counter, ...options })
+      .host("counter", spec, ...(args as []))
       .get("home"),
-  singleton: (system: ClusterSystem, options: Options) =>
-    system.singleton.host("counter", { actor: Counter, ...options }),
+  "a singleton": (system, spec, ...args) => system.singleton.host("counter", spec, ...(args as [])),
 };
-const LOST = { types: ["counter"], message: expect.stringMatching(/^what onPassivate .* this\.context\.storage\.set/) };
 
-describe.each(Object.entries(KINDS))("a stored %s", (_, host) => {
-  it("gives no warning for a move, and one when the last node drops its state", async () => {
+const refusal = (code: string, words: string) =>
+  expect.objectContaining({ code, message: expect.stringContaining(words) });
+
+describe.each(Object.entries(KINDS))("%s", (_, host) => {
+  it("with onAlarm is refused until the program says whether it wants a store", async () => {
+    let alarms = 0;
+    class Reminder extends Counter {
+      override saveLater(): void {
+        this.context.storage.setAlarm("save", this.context.now() + 1_000);
+      }
+      onAlarm(): void {
+        alarms++;
+      }
+    }
     await using world = loggingWorld();
+    const system = await world.start();
+    expect(() => host(system, { actor: Reminder })).toThrow(refusal("INVALID_OPTION", "has onAlarm and no store"));
+    await world.clock.settle(host(system, { actor: Reminder, store: false }).saveLater());
+    await world.clock.advance(2_000);
+    expect(alarms).toBe(1);
+  });
+
+  it.each(["true", "a Store"])("is refused if its constructor gets the option store, as %s", async (given) => {
+    await using world = loggingWorld();
+    const system = await world.start();
+    const options = { store: given === "true" || world.storeOf(system) };
+    expect(() => host(system, { actor: Counter }, options)).toThrow(refusal("INVALID_OPTION", "of its constructor"));
+    expect(await world.clock.settle(host(system, { actor: Counter, store: false }, options).add())).toBe(1);
+  });
+
+  it("can have arguments whose field store means something else, and their getters are not called", async () => {
+    await using world = loggingWorld();
+    const lazy = {
+      get store(): never {
+        throw new Error("not connected");
+      },
+    };
+    const args = [{ store: "Berlin" }, { store: false }, { store: new Map() }, lazy, null];
+    expect(await world.clock.settle(host(await world.start(), { actor: Counter }, ...args).add())).toBe(1);
+  });
+
+  it("with a store is refused if it hands over a state, because no store saves that state", async () => {
+    await using world = loggingWorld();
+    const system = await world.start();
+    expect(() => host(system, { actor: CachingCounter, store: true })).toThrow(
+      refusal("INVALID_OPTION", "set handsOverCache: true"),
+    );
+  });
+
+  it("with a store and handsOverCache keeps its state in a move, and loses it at last without a warning", async () => {
+    await using world = loggingWorld();
+    const spec = { actor: CachingCounter, store: true, handsOverCache: true };
     const [first, second] = [await world.start(), await world.start()];
-    await world.clock.settle(host(first, { store: true }).add());
-    const counter = host(second, { store: true });
+    await world.clock.settle(host(first, spec).add());
+    const counter = host(second, spec);
     await world.clock.advance(5_000);
     await world.clock.settle(first.shutdown());
     expect(await world.clock.settle(counter.add())).toBe(2);
-    expect(world.warnings).toEqual([]);
     await world.clock.settle(second.shutdown());
-    expect(world.warnings).toEqual([LOST]);
-  });
-
-  it("gives the warning on a node that only held its state", async () => {
-    await using world = loggingWorld();
-    const [server, web] = [await world.start(), await world.start()];
-    KINDS.entity(web, {});
-    await world.clock.settle(entities(web).stop("counter"));
-    await world.clock.settle(host(server, { store: true }).add());
-    await world.clock.settle(server.shutdown());
-    expect(world.warnings).toEqual([]);
-    await world.clock.settle(web.shutdown());
-    expect(world.warnings).toEqual([LOST]);
-  });
-
-  it.each([
-    ["it has no store", {}, "add"],
-    ["onPassivate returns nothing", { store: true }, "saveLater"],
-  ] as const)("gives no warning at the last shutdown if %s", async (_why, options, method) => {
-    await using world = loggingWorld();
-    const system = await world.start();
-    await world.clock.settle<unknown>(host(system, options)[method]());
-    await world.clock.settle(system.shutdown());
     expect(world.warnings).toEqual([]);
   });
 
-  it("names the cure when a timer writes after its stop", async () => {
+  it.each(["onActivate", "onPassivate"])("with a store needs no option if it has only %s", async (hook) => {
+    class Hooked extends Counter {}
+    Object.assign(Hooked.prototype, { [hook]() {} });
+    await using world = loggingWorld();
+    expect(await world.clock.settle(host(await world.start(), { actor: Hooked, store: true }).add())).toBe(1);
+  });
+
+  it("with a store names the cure when a timer writes after its stop", async () => {
     await using world = loggingWorld();
     const system = await world.start();
-    await world.clock.settle(host(system, { store: true }).saveLater());
+    await world.clock.settle(host(system, { actor: Counter, store: true }).saveLater());
     await world.clock.settle(system.shutdown());
     expect(late).toThrow(/set an alarm instead.* cancel the timer in onStop/);
   });
 
-  it.each([
-    [
-      "a method",
-      1,
-      class extends Counter {
-        onDeactivate(): void {}
-      },
-    ],
-    [
-      "a field",
-      1,
-      class extends Counter {
-        onDeactivate = () => {};
-      },
-    ],
-    [
-      "a distributed method",
-      0,
-      class extends Counter.with("onDeactivate") {
-        onDeactivate(): void {}
-      },
-    ],
-  ] as const)("whose onDeactivate is %s gives %i warnings", async (_how, count, actor) => {
+  it("with the method onDeactivate is refused, and the name stays free for the corrected class", async () => {
+    class Foreign extends Counter {
+      onDeactivate(): void {}
+    }
     await using world = loggingWorld();
-    await world.clock.settle(host(await world.start(), { actor, store: true }).add());
-    expect(world.warnings).toMatchObject(
-      Array(count).fill({ message: expect.stringContaining("Move its code into onStop") }),
+    const system = await world.start();
+    expect(() => host(system, { actor: Foreign, store: true })).toThrow(
+      refusal("INVALID_ACTOR", "Rename it to onStop"),
     );
+    expect(await world.clock.settle(host(system, { actor: Counter, store: true }).add())).toBe(1);
+  });
+
+  it("with the field onDeactivate does not start", async () => {
+    class Foreign extends Counter {
+      onDeactivate = () => {};
+    }
+    await using world = loggingWorld();
+    const system = await world.start();
+    const counter = host(system, { actor: Foreign, store: true });
+    await world.clock.advance(5_000);
+    await expect(world.clock.settle(counter.add())).rejects.toThrow("Rename it to onStop");
+  });
+
+  it("can have a distributed method called onDeactivate", async () => {
+    class Switch extends Counter.with("onDeactivate") {
+      onDeactivate(): void {}
+    }
+    await using world = loggingWorld();
+    expect(await world.clock.settle(host(await world.start(), { actor: Switch, store: true }).add())).toBe(1);
   });
 });

@@ -355,7 +355,15 @@ describe("a singleton with a store", () => {
     await using world = new StoredWorld();
     const start = async () => {
       const system = await world.start();
-      return { system, one: system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world) };
+      return {
+        system,
+        one: system.singleton.host(
+          "one",
+          { actor: Box, handsOverCache: true, store: world.storeOf(system) },
+          "one",
+          world,
+        ),
+      };
     };
     const first = await start();
     await world.outcome(first.one.add(7));

@@ -84,7 +84,11 @@ describe("an interruption of the store that is shorter than the timeout of calls
       }
     }
     const system = await world.start();
-    const imports = entities(system).host("box", { actor: Import, store: world.wrap(world.storeOf(system)) }, world);
+    const imports = entities(system).host(
+      "box",
+      { actor: Import, handsOverCache: true, store: world.wrap(world.storeOf(system)) },
+      world,
+    );
     await world.run(imports.get("a"), (storage) => startTask(storage, "import"));
     await world.clock.advance(6_000);
     expect(signals[0]?.aborted).toBe(true);

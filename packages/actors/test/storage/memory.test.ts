@@ -87,7 +87,7 @@ it("types without a store share a limit, which spares small types and those with
     ["one", 120],
     ["other", 120],
   ] as const) {
-    const boxes = entities(system).host(type, { actor: Box, maxLive }, world);
+    const boxes = entities(system).host(type, { actor: Box, store: false, maxLive }, world);
     for (const key of keysUpTo(keys)) await world.run(boxes.get(`${type} ${key}`), () => {});
   }
   await world.clock.advance(1_000);

@@ -14,7 +14,9 @@ async function release(world: StoredWorld, ...types: string[]) {
   // Until it has joined, the node is a cluster of its own, in which the old name has no host.
   if (first !== undefined) await world.join([system], first);
   const store = world.storeOf(system);
-  const [written] = types.map((type) => entities(system).host(type, { actor: Box, store }, world));
+  const [written] = types.map((type) =>
+    entities(system).host(type, { actor: Box, handsOverCache: true, store }, world),
+  );
   await world.clock.advance(2_000);
   await world.clock.settle(Promise.resolve(written?.get("ada").add(1)));
   return system;

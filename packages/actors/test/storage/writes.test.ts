@@ -172,7 +172,7 @@ describe("the writes of an entity", () => {
   });
 
   it("need a store, and say so", async () => {
-    await using world = new StoredWorld({ store: undefined });
+    await using world = new StoredWorld({ store: false });
     const box = (await world.add()).boxes.get("a");
     await expect(world.clock.settle(box.add())).rejects.toThrow(
       "has no store for values. Host its type with the option",

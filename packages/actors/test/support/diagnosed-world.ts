@@ -33,7 +33,7 @@ export async function diagnosedWorld(layout: (typeof LAYOUTS)[number], settings:
   const a = owner.spawn({ actor: PlainBox, name: "a" }, world);
   const b = caller.spawn({ actor: PlainBox, name: "b" }, world);
   owner.receptionist.register(key, a);
-  owner.singleton.host("single", Box, "single", world);
+  owner.singleton.host("single", { actor: Box, store: false }, "single", world);
   const refs = {
     actor: caller.resolve(PlainBox, String(a)),
     entity: entities(caller).proxy("box", Box).get("ada"),

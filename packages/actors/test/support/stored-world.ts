@@ -125,7 +125,7 @@ export class StoredWorld extends Simulation {
   host(system: ClusterSystem, spec: BoxSpec = {}): EntityType<Box> {
     return entities(system).host(
       "box",
-      { actor: Box, store: this.wrap(this.storeOf(system)), ...this.#spec, ...spec },
+      { actor: Box, handsOverCache: true, store: this.wrap(this.storeOf(system)), ...this.#spec, ...spec },
       this,
     );
   }

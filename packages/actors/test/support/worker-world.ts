@@ -121,7 +121,7 @@ export class WorkerWorld extends Simulation {
   }
 
   host(system: ClusterSystem, spec: PumpSpec = {}): WorkerType<Pump> {
-    return workers(system).host("pump", { actor: Pump, ...this.#spec, ...spec }, this, system);
+    return workers(system).host("pump", { actor: Pump, handsOverCache: true, ...this.#spec, ...spec }, this, system);
   }
 
   async leave({ system }: WorkerNode): Promise<void> {

@@ -97,7 +97,8 @@ export interface MembershipSettings {
   failureDetector: SwimOptions;
   /**
    * Decides about unreachable members. Use the same strategy on every node. Without a backend, the default gives a member
-   * that may be stalled 8 s, or 1 s if you lower `failureDetector.suspicionMinMs`. Default: `defaultDowning()`.
+   * that may be stalled 8 s, or 1 s if you lower `failureDetector.suspicionMinMs`. It lets each side of a partition
+   * continue, so a node beyond loopback refuses singletons, entities and jobs without a store. Default: `defaultDowning()`.
    */
   downing: DowningStrategy;
   /** Records of removed members. They keep old gossip from adding a removed member again. */

@@ -3,7 +3,7 @@
  * on SIGTERM, and exits when the cluster has removed it.
  */
 
-import { ClusterSystem, SWIM_PRESETS } from "@rollcall/cluster";
+import { ClusterSystem, keepEachSide, SWIM_PRESETS } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { managementServer } from "@rollcall/management";
 import { redisDiscovery } from "@rollcall/redis";
@@ -25,6 +25,7 @@ const system = await ClusterSystem.start("shop", (settings) => {
   settings.discovery = redisDiscovery({ service: "shop", url: registry });
   settings.secret = secret;
   settings.failureDetector = { ...SWIM_PRESETS.lan, suspicionMaxMs: 2_000 };
+  settings.downing = keepEachSide();
 });
 process.once("SIGTERM", () => void system.shutdown());
 const invoices = system.singleton.host("invoices", Invoices);

@@ -90,7 +90,11 @@ it.for([
   async ([, timeoutMs]) => {
     await using world = new StoredWorld({ reentrant: true });
     const [staying, leaving] = [await world.add(), await world.add()];
-    entities(staying.system).host("other", { actor: Box, store: world.storeOf(staying.system) }, world);
+    entities(staying.system).host(
+      "other",
+      { actor: Box, handsOverCache: true, store: world.storeOf(staying.system) },
+      world,
+    );
     const other = entities(leaving.system).proxy("other", Box).get("bob");
     const ada = staying.boxes.get("ada");
     const callBack = () => sleep(world.clock, 2_500).then(() => withOptions(ada, { timeoutMs }).add());

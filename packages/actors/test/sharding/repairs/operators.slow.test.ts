@@ -76,7 +76,7 @@ it("all alarms fire on three nodes after their type was renamed with SQL", async
   const database = new Database();
   const connect = () => ({ store: storeAt("main", () => database) });
   const before = await world.start();
-  const carts = entities(before).host("cart", { actor: Box, ...connect() }, world);
+  const carts = entities(before).host("cart", { actor: Box, handsOverCache: true, ...connect() }, world);
   const keys = keysUpTo(90);
   const plan = (storage: ActorStorage) => storage.setAlarm("ring", world.now + 30_000);
   await world.outcome(Promise.all(keys.map((key) => world.call(carts.get(key), plan))));
@@ -107,7 +107,7 @@ describe.each([false, true])("entities of the type job and scheduled jobs, with 
     for (const count of [1, 2]) {
       const system = await world.start();
       const store = storeAt("main", () => database, isMinimal);
-      const jobs = entities(system).host("job", { actor: Box, store, idleMs: 1_000 }, world);
+      const jobs = entities(system).host("job", { actor: Box, handsOverCache: true, store, idleMs: 1_000 }, world);
       const before = { ...runs };
       expect(await world.outcome(jobs.get("export").add())).toBe(count);
       for (const name of ["export", "cleanup"] as const) {

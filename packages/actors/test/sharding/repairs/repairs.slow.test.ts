@@ -22,7 +22,7 @@ async function twoNodes(world: StoredWorld) {
 
 describe.each([
   ["with a store", {}],
-  ["without a store", { store: undefined }],
+  ["without a store", { store: false }],
 ])("an entity %s", (_, spec) => {
   it("shows its call, its mailbox, its last error and the attempts of its alarm", async () => {
     await using world = new StoredWorld(spec);

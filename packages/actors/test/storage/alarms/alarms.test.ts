@@ -25,7 +25,7 @@ const alarmsOf = ({ system }: StoredNode) => system.cluster.explain().actors?.st
 
 describe.each([
   ["with a store", {}],
-  ["without a store", { store: undefined }],
+  ["without a store", { store: false }],
 ])("an alarm %s", (_, spec) => {
   it.each([0, 3_000, 60_000])("in %i ms wakes its entity at that time, also if it was passivated", async (inMs) => {
     await using world = new StoredWorld({ ...spec, idleMs: 1_000 });
@@ -60,7 +60,12 @@ describe.each([
     }
     world.onPassivate = () => "state";
     const [one] = systems.map((system) =>
-      system.singleton.host("one", { actor: One, store: world.storeOf(system), ...spec }, "one", world),
+      system.singleton.host(
+        "one",
+        { actor: One, handsOverCache: true, store: world.storeOf(system), ...spec },
+        "one",
+        world,
+      ),
     );
     const at = Math.ceil(world.now + 30_000);
     await world.run(one!, (storage) => storage.setAlarm("ring", new Date(at)));

@@ -129,7 +129,7 @@ it("an alarm whose migration throws keeps its record and its attempts", async ()
 
 describe.each([
   ["with a store", {}],
-  ["without a store", { store: undefined }],
+  ["without a store", { store: false }],
 ])("an alarm %s whose handler throws", (_, spec) => {
   it("is told its attempt and its time, and is deleted after maxAlarmAttempts", async () => {
     await using world = new StoredWorld({ ...spec, idleMs: 500, maxAlarmAttempts: 4 });

@@ -23,7 +23,7 @@ describe("a class without onAlarm", () => {
   it.each(["in a store", "in memory"])(
     "logs an alarm that it inherits %s, and keeps it for a class with the hook",
     async (place) => {
-      const spec = place === "in memory" ? { store: undefined as never } : {};
+      const spec = place === "in memory" ? { store: false as const } : {};
       await using world = new StoredWorld(spec);
       const first = await world.add();
       await world.run(first.boxes.get("a"), (storage) => storage.setAlarm("ring", world.now + 20_000));

@@ -37,7 +37,11 @@ class Shop extends StoredWorld {
   static async open(reentrant = false): Promise<Shop> {
     const shop = new Shop();
     const system = await shop.start();
-    const players = entities(system).host("box", { actor: Player, store: shop.storeOf(system), reentrant }, shop);
+    const players = entities(system).host(
+      "box",
+      { actor: Player, handsOverCache: true, store: shop.storeOf(system), reentrant },
+      shop,
+    );
     Object.assign(shop, { player: players.get("ada"), receiver: (key: string) => players.get(key) });
     await shop.run(shop.player, (storage) => storage.set("coins", 100));
     return shop;

@@ -205,7 +205,12 @@ it("a singleton whose timer writes stays readable, and restarts at most once a s
   await using world = new ReadOnlyWorld();
   world.onActivate = (storage, { clock }) => clock.schedule(50, () => storage.set("tick", 1));
   const system = await world.start();
-  const box = system.singleton.host("box", { actor: Box, store: world.wrap(world.storeOf(system)) }, "one", world);
+  const box = system.singleton.host(
+    "box",
+    { actor: Box, handsOverCache: true, store: world.wrap(world.storeOf(system)) },
+    "one",
+    world,
+  );
   await world.outcome(box.add());
   world.isReadOnly = true;
   await world.clock.advance(20_000);
@@ -216,7 +221,12 @@ it("a singleton whose timer writes stays readable, and restarts at most once a s
 it("a stored send waits for the end of the outage, instead of stopping each new instance", async () => {
   await using world = new ReadOnlyWorld();
   const system = await world.start();
-  const box = system.singleton.host("box", { actor: Box, store: world.wrap(world.storeOf(system)) }, "one", world);
+  const box = system.singleton.host(
+    "box",
+    { actor: Box, handsOverCache: true, store: world.wrap(world.storeOf(system)) },
+    "one",
+    world,
+  );
   await world.run(box, (storage) => storage.send(box).add());
   world.isReadOnly = true;
   await world.clock.advance(20_000);

@@ -98,7 +98,7 @@ it("the next owner of a shard does not keep fencing the slow commit that gives t
   await world.clock.advance(2_000);
   await world.outcome(boxes.get("moved").add());
   // Another type keeps the tenure of the node alive.
-  const others = entities(system).host("other", { actor: Box, store }, world);
+  const others = entities(system).host("other", { actor: Box, handsOverCache: true, store }, world);
   await world.outcome(others.get("stays").add());
   world.delayMs = (kind, ids) => (kind === "commit" && areLocks(ids) ? 800 : 0);
   const outcomes = keysUpTo(50).map(async (_, at) => {

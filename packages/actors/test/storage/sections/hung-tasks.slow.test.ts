@@ -19,10 +19,10 @@ async function keyWith(kind: (typeof KINDS)[number]) {
   const system = await world.start();
   const senders = world.host(system);
   const owner = kind === "send from another node" ? await world.start() : system;
-  const store = kind !== "alarm without a store" && ({ store: true } as const);
+  const store = kind !== "alarm without a store";
   const hosted = entities(owner).host(
     "far",
-    { actor: PlainBox, hookTimeoutMs: LIMIT_MS, retrySends: true, ...store },
+    { actor: PlainBox, hookTimeoutMs: LIMIT_MS, retrySends: true, store },
     world,
   );
   const type = owner === system ? hosted : entities(system).proxy("far", Box);

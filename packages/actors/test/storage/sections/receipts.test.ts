@@ -96,7 +96,7 @@ describe("a call with an idempotencyKey", () => {
           .next(),
       ),
     ).toBe("INVALID_OPTION");
-    await using plain = new StoredWorld({ store: undefined });
+    await using plain = new StoredWorld({ store: false });
     const node = await plain.add();
     expect(await plain.outcome(keyed(node).add(0))).toBe("INVALID_OPTION");
     expect(() => keyed(node, "")).toThrow(/idempotencyKey is ""/);

@@ -61,7 +61,8 @@ describe("the retry policy", () => {
     await world.clock.advance(5_000);
     await world.run(boxes.get("a"), (storage) => storage.send(far.get("b")).run(crash));
     for (const until = world.now + 120_000; world.now < until; await world.clock.advance(500)) {
-      if (world.running.length === 1) entities(await world.start()).host("far", { actor: Box, store: true }, world);
+      if (world.running.length === 1)
+        entities(await world.start()).host("far", { actor: Box, handsOverCache: true, store: true }, world);
     }
     expect(crashes).toBe(4);
   });
@@ -221,7 +222,7 @@ it.each(["call", "handle"] as const)(
     for (const name of ["acme", "other", "acme"])
       await tenant.run(name, () => world.run(boxes.get("a"), (storage) => storage.send(far).add()));
     entities((await world.add()).system).proxy("far", Box);
-    entities(system).host("far", { actor: Box, store: world.storeOf(system) }, world);
+    entities(system).host("far", { actor: Box, handsOverCache: true, store: world.storeOf(system) }, world);
     await world.clock.advance(20_000);
     expect([await world.run(far, (storage) => storage.get("count")), errors]).toMatchObject([
       2,

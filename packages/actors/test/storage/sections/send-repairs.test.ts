@@ -31,7 +31,7 @@ async function sent(...scripts: Script[]) {
     stuck: () => system.cluster.explain().actors?.storage?.stuckSends,
     got: () => world.run(far.get("b"), (storage) => storage.get("got")),
     async hostReceiver() {
-      entities(await world.start()).host("far", { actor: Box, store: true }, world);
+      entities(await world.start()).host("far", { actor: Box, handsOverCache: true, store: true }, world);
       await clock.advance(10_000);
     },
     /** Repairs the first send. */

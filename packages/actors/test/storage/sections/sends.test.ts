@@ -85,7 +85,12 @@ describe("a send", () => {
   it("reaches a thousand receivers, its own sender and a singleton", async () => {
     await using world = new StoredWorld();
     const { boxes, system } = await world.add();
-    const single = system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world);
+    const single = system.singleton.host(
+      "one",
+      { actor: Box, handsOverCache: true, store: world.storeOf(system) },
+      "one",
+      world,
+    );
     await world.run(boxes.get("k0"), (storage) => {
       for (const receiver of [single, ...keysUpTo(1_000).map(boxes.get)]) storage.send(receiver).add();
     });
@@ -247,7 +252,7 @@ describe("a send", () => {
       { sends: [pending], alarms: [] },
     ]);
     await world.outcome(types.stop("later"));
-    types.host("later", { actor: Box, store }, world);
+    types.host("later", { actor: Box, handsOverCache: true, store }, world);
     await world.clock.advance(35_000);
     expect([await world.outcome(later.add(0)), stuckOf(node)]).toEqual([2, undefined]);
   });

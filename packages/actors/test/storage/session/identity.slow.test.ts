@@ -218,6 +218,6 @@ it("a write that was lost since the last renewal is put down to the store, and n
 it("a host without a store is warned if another host has one", async () => {
   await using world = new StoredWorld();
   await world.add();
-  await world.add({ store: undefined });
+  await world.add({ store: false });
   expect(world.logged).toMatchObject([{ message: expect.stringContaining("this node has none"), type: "box" }]);
 });

@@ -54,7 +54,13 @@ async function lostMachines() {
     },
   });
   const host = (system: ClusterSystem, placement: Placement, spec: { idleMs?: number } = {}) =>
-    entities(system).host("counter", { actor: actorOn(system, "entity"), store: true, placement, ...spec });
+    entities(system).host("counter", {
+      actor: actorOn(system, "entity"),
+      store: true,
+      handsOverCache: true,
+      placement,
+      ...spec,
+    });
   /** Lets nodes host one after the other, so that only the first one claims the shards. */
   const inTurn = async <Result>(systems: ClusterSystem[], act: (system: ClusterSystem) => Result) => {
     const results: Result[] = [];
@@ -84,11 +90,17 @@ describe("if a second machine is lost before the first one is down", () => {
     const placement = scene.placementOf(() => order);
     const [, counters] = await scene.inTurn(order, (system) => {
       if (system !== silent)
-        workers(system).host("worker", { actor: actorOn(system, "worker"), count: 1, store: true });
+        workers(system).host("worker", {
+          actor: actorOn(system, "worker"),
+          count: 1,
+          store: true,
+          handsOverCache: true,
+        });
       for (const name of ["singleton", "unstored"]) {
         system.singleton.host(name, {
           actor: actorOn(system, name),
-          ...(name === "singleton" && { store: true as const }),
+          store: name === "singleton",
+          handsOverCache: true,
           allocation: {
             name: "ranked",
             choose: ({ candidates }) =>
@@ -184,10 +196,11 @@ describe("a shard that was on its way from a silent member to a lost node waits 
     if (runsOnSilent) await clock.settle(onSilent.get("a").add());
     await clock.advance(70_000);
     // The heir sees the lost node in a later term.
-    lost.singleton.host("other", { actor: scene.actorOn(lost, "other"), store: true });
+    lost.singleton.host("other", { actor: scene.actorOn(lost, "other"), store: true, handsOverCache: true });
     successor.singleton.host("other", {
       actor: scene.actorOn(successor, "other"),
       store: true,
+      handsOverCache: true,
     });
     await clock.advance(1_000);
 

@@ -21,7 +21,7 @@ describe("a node that alone has lost the store", () => {
     const nodes = await addMany(world, 3);
     const [victim, healthy] = nodes as [StoredNode, StoredNode];
     const [, one] = nodes.map(({ system }) =>
-      system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world),
+      system.singleton.host("one", { actor: Box, handsOverCache: true, store: world.storeOf(system) }, "one", world),
     );
     const keys = keysUpTo(30);
     const owned = () => keys.filter((key) => healthy.boxes.ownerOf(key) === `${victim.system.cluster.self}`).length;
@@ -99,7 +99,11 @@ describe("a node that alone has lost the store", () => {
   it("keeps a type that no other node hosts, and takes one back whose other hosts have left", async () => {
     await using world = new StoredWorld();
     const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
-    entities(victim.system).host("own", { actor: Box, store: world.storeOf(victim.system) }, world);
+    entities(victim.system).host(
+      "own",
+      { actor: Box, handsOverCache: true, store: world.storeOf(victim.system) },
+      world,
+    );
     await world.outcome(victim.boxes.get("a").add());
     world.store.cutOff(hostsOf([victim]));
     await world.clock.advance(30_000);
@@ -181,7 +185,11 @@ describe("tenure", () => {
     await using world = new StoredWorld({ idleMs: 200_000 });
     const { system } = await world.add();
     const host = (type: string) =>
-      entities(system).host(type, { actor: Box, store: world.storeOf(system), idleMs: 200_000 }, world);
+      entities(system).host(
+        type,
+        { actor: Box, handsOverCache: true, store: world.storeOf(system), idleMs: 200_000 },
+        world,
+      );
     const remind = (type: string) =>
       world.call(host(type).get("a"), (each) => each.setAlarm("a", world.now + 3_000_000));
     await world.outcome(Promise.all(keysUpTo(30).map(remind)));

@@ -41,7 +41,7 @@ function watchStarts(world: StoredWorld): string[] {
 }
 
 const hostOne = (world: StoredWorld, { system }: Pick<StoredNode, "system">) =>
-  system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world);
+  system.singleton.host("one", { actor: Box, handsOverCache: true, store: world.storeOf(system) }, "one", world);
 
 describe.for([
   { size: 2, restartDelayMs: 1_000 },

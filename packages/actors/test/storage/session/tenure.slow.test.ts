@@ -135,7 +135,7 @@ describe("in a partition", () => {
     const [left, right] = nodes as [StoredNode, StoredNode];
     // With many types, the turn of each one to look for alarms is rare.
     for (const type of keysUpTo(20))
-      entities(left.system).host(type, { actor: Box, store: world.storeOf(left.system) }, world);
+      entities(left.system).host(type, { actor: Box, handsOverCache: true, store: world.storeOf(left.system) }, world);
     world.network.partition(...nodes.map((node) => hostsOf([node])));
     await world.clock.advance(30_000);
     await world.run(right.boxes.get("a"), (storage) => storage.setAlarm("a", world.now + 20_000));
@@ -150,7 +150,7 @@ describe("in a partition", () => {
     await using world = new StoredWorld();
     const nodes = await addMany(world, 3);
     const refs = nodes.map(({ system }) =>
-      system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world),
+      system.singleton.host("one", { actor: Box, handsOverCache: true, store: world.storeOf(system) }, "one", world),
     );
     await world.outcome(refs[0]!.add());
     world.network.partition(hostsOf(nodes.slice(0, 1)), hostsOf(nodes.slice(1)));
@@ -277,7 +277,7 @@ describe("a second cluster on the same store", () => {
     await using world = new StoredWorld();
     world.onAlarm = (storage) => storage.setAlarm("tick", world.now + 3_000);
     const hostOne = ({ system }: StoredNode) =>
-      system.singleton.host("one", { actor: Box, store: world.storeOf(system) }, "one", world);
+      system.singleton.host("one", { actor: Box, handsOverCache: true, store: world.storeOf(system) }, "one", world);
     const blue = await world.add();
     await world.outcome(hostOne(blue).add());
     await world.run(blue.boxes.get("a"), (storage) => storage.setAlarm("tick", world.now));
