@@ -10,7 +10,6 @@ const { keepInStep } = await loadPrograms(savePrograms());
 const DAY_MS = 86_400_000;
 
 it.for([
-  { expression: "0 9 1-7 * 1", days: "01-01 01-02 01-03 01-04 01-05 01-06 01-07 01-10" },
   { expression: "0 9 * * MON#1", days: "01-03 02-07" },
   { expression: "0 9 14 * +MON", days: "02-14" },
 ])(
@@ -19,7 +18,13 @@ it.for([
     expect(GUIDE).toContain(`\`${expression}\``);
     await using world = new SimulatedCluster({ backend: true });
     const runs: string[] = [];
-    schedule(await world.start(), "report", expression, ({ scheduledAt }) => void runs.push(scheduledAt.toISOString()));
+    schedule(
+      await world.start(),
+      "report",
+      expression,
+      ({ scheduledAt }) => void runs.push(scheduledAt.toISOString()),
+      { timezone: "UTC" },
+    );
     const expected = days.split(" ").map((day) => `2000-${day}T09:00:00.000Z`);
     await world.clock.advance(10_000);
     // Each skip ends just after 9:00, because a job misses the occurrences before the last minute of a skip.
@@ -30,11 +35,14 @@ it.for([
   },
 );
 
-it.for(["0 9 * * Sunday", "0 9 1 January *"])("the expression %s of node-cron is refused", async (expression) => {
-  await using world = new SimulatedCluster({ backend: true });
-  const system = await world.start();
-  expect(() => schedule(system, "report", expression, () => {})).toThrow(expression);
-});
+it.for(["0 9 1-7 * 1", "0 9 * * Sunday", "0 9 1 January *"])(
+  "the expression %s of node-cron is refused",
+  async (expression) => {
+    await using world = new SimulatedCluster({ backend: true });
+    const system = await world.start();
+    expect(() => schedule(system, "report", expression, () => {})).toThrow(expression);
+  },
+);
 
 it("the job of the guide starts a worker for each row, and stops the worker of a deleted row", async () => {
   const running = new Set<string>();

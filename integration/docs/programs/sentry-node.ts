@@ -74,7 +74,7 @@ await serveRoutes({
   crash: (key) => accounts().get(key).crash().catch(String),
   async work() {
     workers(system).host("poller", { actor: Poller, count: 1, store: true });
-    await schedule(system, "report", "0 0 1 1 *", () => fail("job")).runNow();
+    await schedule(system, "report", "0 0 1 1 *", () => fail("job"), { timezone: "UTC" }).runNow();
   },
   traces: () => traces,
   async visit() {

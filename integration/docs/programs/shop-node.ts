@@ -43,7 +43,7 @@ const system = await ClusterSystem.start("shop", (settings) => {
 });
 const carts = entities(system).host(setup.type, { actor: Counter, store });
 const billing = system.singleton.host("billing", { actor: Counter, store });
-const report = schedule(system, "report", "0 0 29 2 *", () => {}, { store });
+const report = schedule(system, "report", "0 0 29 2 *", () => {}, { store, timezone: "UTC" });
 const counterOf = (key: string) => (key === "billing" ? billing : carts.get(key));
 
 const handlers = {

@@ -45,7 +45,7 @@ type Start = (node: ClusterSystem, name: string) => Stop | Promise<Stop>;
 const job =
   (store: boolean): Start =>
   async (node, name) => {
-    const running = schedule(node, name, "0 8 * * *", () => {}, store ? { store } : {});
+    const running = schedule(node, name, "0 8 * * *", () => {}, { timezone: "UTC", ...(store && { store }) });
     await running.runNow();
     return () => running.stop();
   };

@@ -9,6 +9,8 @@ export interface ScheduleOptions {
   /**
    * The time zone of the expression, such as `Europe/Berlin`. Default `UTC`.
    *
+   * On a machine that is not in UTC, an expression that names hours or days needs this option.
+   *
    * Ambiguous names such as `BST` or `EST` are refused.
    *
    * An expression with fixed hours, such as `30 2 * * *`, also runs once on a day on which the clocks change. If its

@@ -13,7 +13,7 @@ function cluster(startsAt: string) {
       runs.push(scheduledAt.toISOString().slice(8, 19));
       return new Promise<void>((done) => world.clock.schedule(takesMs, done));
     };
-    schedule(system, "report", expression, job, options);
+    schedule(system, "report", expression, job, { timezone: "UTC", ...options });
     return system;
   };
   return { world, runs, start, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };

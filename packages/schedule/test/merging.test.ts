@@ -15,9 +15,9 @@ it("a run that is aborted because two clusters meet is not repeated", async () =
     signal.throwIfAborted();
   };
   // The later node claims the time in the store.
-  schedule(other, "billing", "1 0 * * *", run, { store: world.storeOf(other) });
+  schedule(other, "billing", "1 0 * * *", run, { store: world.storeOf(other), timezone: "UTC" });
   await world.clock.until(() => signals.length === 1, 120_000);
-  schedule(one, "billing", "1 0 * * *", run, { store: world.storeOf(one) });
+  schedule(one, "billing", "1 0 * * *", run, { store: world.storeOf(one), timezone: "UTC" });
   await world.clock.advance(2_000);
   await world.join([other], one);
   await world.clock.advance(60_000);

@@ -188,7 +188,11 @@ it("an at-most-once time that a leaving node could not claim runs once, although
       if (++runs === 1) world.kill(system);
       await sleep(world.clockOf(system), 1_000);
     };
-    schedule(system, "billing", "1 0 * * *", bill, { store: { ...store, commit }, guarantee: "at-most-once" });
+    schedule(system, "billing", "1 0 * * *", bill, {
+      store: { ...store, commit },
+      timezone: "UTC",
+      guarantee: "at-most-once",
+    });
   }
   await world.clock.advance(120_000);
   expect([leaving !== undefined, runs]).toEqual([true, 1]);

@@ -94,7 +94,11 @@ function scheduleJob(node: Node, name: string, error?: string) {
     if (error !== undefined) throw new Error(error);
   };
   const { schedule } = node.load<typeof Schedule>("@rollcall/schedule");
-  const job = schedule(node.system, name, "30 0 * * *", run, { store: node.store, missed: "run-once" });
+  const job = schedule(node.system, name, "30 0 * * *", run, {
+    store: node.store,
+    missed: "run-once",
+    timezone: "UTC",
+  });
   const result = () => {
     const jobs = node.system.cluster.explain().actors?.extensions?.schedule;
     return (jobs as { name: string; lastResult?: { error?: string; failures: number } }[] | undefined)?.find(

@@ -210,7 +210,9 @@ export const NAME_PATHS = {
   async "the name of a job"(probe, world) {
     let runs = 0;
     const job = await probe.enter(() =>
-      world.onOwner(({ schedule, system }) => schedule(system, probe.name, "0 8 1 6 *", () => runs++, { store: true })),
+      world.onOwner(({ schedule, system }) =>
+        schedule(system, probe.name, "0 8 1 6 *", () => runs++, { store: true, timezone: "UTC" }),
+      ),
     );
     await job.runNow();
     await world.until(() => runs > 0);

@@ -8,7 +8,9 @@ import { formatExplanation } from "../../src/explain/format-explanation.js";
 it("an explanation shows jobs, lost leases and dropped messages, without the control characters of their names", async () => {
   await using world = new SimulatedCluster({ discovery: true, leases: true, startsAt: new Date("2027-06-01T07:59Z") });
   const [node] = [await world.start(), await world.start()];
-  schedule(node, "backup", "0 8 * * *", () => Promise.reject(new Error("the disk\n\u001bis full")));
+  schedule(node, "backup", "0 8 * * *", () => Promise.reject(new Error("the disk\n\u001bis full")), {
+    timezone: "UTC",
+  });
   const held = await world.clock.settle(lease(node, "請求"));
   world.leases.store.lose(held.key);
   await world.clock.settle(topic(node, "bids").subscribe({ capacity: 1 }).ready);

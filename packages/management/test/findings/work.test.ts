@@ -68,7 +68,7 @@ describe("a job", () => {
     await using world = new Shop();
     const [first, second, third] = await world.form();
     const [job] = [first, second, third].map((node) =>
-      schedule(node, "backup", "0 0 29 2 *", () => new Promise(() => {}), { overdueMs: 5_000 }),
+      schedule(node, "backup", "0 0 29 2 *", () => new Promise(() => {}), { overdueMs: 5_000, timezone: "UTC" }),
     );
     await world.clock.settle(job?.runNow() ?? Promise.resolve(false));
     await world.clock.advance(6_000);
@@ -84,7 +84,7 @@ describe("a job", () => {
   it("that has missed a time is a finding and a metric until its next run", async () => {
     await using world = new Shop();
     const [node] = await world.form();
-    const job = schedule(node, "backup", "0 0 29 2 *", () => {}, { lastRun: new Date(0) });
+    const job = schedule(node, "backup", "0 0 29 2 *", () => {}, { lastRun: new Date(0), timezone: "UTC" });
     await world.clock.advance(2_000);
     const what = "The job backup has missed its run of 1972-02-29T00:00:00.000Z.";
     expect(world.findings(node)).toMatchObject([{ what }]);
@@ -107,7 +107,7 @@ describe("a job", () => {
     await using world = new Shop();
     const [node] = await world.form();
     const jobs = Array.from({ length: 120 }, (_, index) =>
-      schedule(node, `job-${index}`, "0 0 29 2 *", fail("x".repeat(100_000))),
+      schedule(node, `job-${index}`, "0 0 29 2 *", fail("x".repeat(100_000)), { timezone: "UTC" }),
     );
     await world.clock.settle(Promise.all(jobs.slice(110).map((job) => job.runNow())));
     const findings = await world.reported(node);

@@ -51,7 +51,10 @@ export class JobWorld extends SimulatedCluster {
       this.runs.push({ at: run.scheduledAt.toISOString().slice(11, 19), on: system });
       return this.work(run);
     };
-    this.schedules.set(system, schedule(system, "job", this.#expression, job, this.optionsOf(system)));
+    this.schedules.set(
+      system,
+      schedule(system, "job", this.#expression, job, { timezone: "UTC", ...this.optionsOf(system) }),
+    );
   }
 
   protected optionsOf(_system: ClusterSystem): ScheduleOptions {
