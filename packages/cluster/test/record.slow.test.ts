@@ -1,7 +1,7 @@
 import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import type { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { byLease, form, hostOf, idsOf, isUp, KEY } from "./support/recorded-cluster.js";
+import { byLease, form, formGoingOn, hostOf, idsOf, isUp, KEY } from "./support/recorded-cluster.js";
 
 describe("the log", () => {
   /** The lines about the record after a fault of the last of three nodes. */
@@ -41,18 +41,26 @@ describe("the log", () => {
 });
 
 describe("the cluster record", () => {
-  it.for([3, 12])("lists %i members, which at rest read it four times a second and do not write it", async (size) => {
-    const { nodes, recorded, values, world } = await form(size + 1);
-    await world.clock.settle(nodes[0].shutdown());
-    await world.clock.advance(10_000);
-    const [reads, writes] = [vi.spyOn(values, "get"), vi.spyOn(values, "set")];
-    await world.clock.advance(60_000);
-    expect(reads.mock.calls.length / 60).toSatisfy((perSecond: number) => perSecond >= 2 && perSecond <= 4);
-    expect([writes.mock.calls, recorded()]).toEqual([[], idsOf(world.running)]);
-  });
+  it.for([
+    { size: 3, withoutRegistry: "suspend", most: 6 },
+    { size: 12, withoutRegistry: "suspend", most: 24 },
+    { size: 3, withoutRegistry: "continue", most: 4 },
+    { size: 12, withoutRegistry: "continue", most: 4 },
+  ] as const)(
+    "lists $size members with $withoutRegistry, which at rest read it $most times a second and do not write it",
+    async ({ most, size, withoutRegistry }) => {
+      const { nodes, recorded, values, world } = await form(size + 1, true, true, 1, { withoutRegistry });
+      await world.clock.settle(nodes[0].shutdown());
+      await world.clock.advance(10_000);
+      const [reads, writes] = [vi.spyOn(values, "get"), vi.spyOn(values, "set")];
+      await world.clock.advance(60_000);
+      expect(reads.mock.calls.length / 60).toSatisfy((perSecond: number) => perSecond >= 2 && perSecond <= most);
+      expect([writes.mock.calls, recorded()]).toEqual([[], idsOf(world.running)]);
+    },
+  );
 
-  it("lets a majority go on without the registry after a crash, and explains why no node goes down", async () => {
-    const { msUntil, nodes, running, world } = await form(3);
+  it("lets a majority with continue go on without the registry after a crash, and explains why no node goes down", async () => {
+    const { msUntil, nodes, running, world } = await formGoingOn(3);
     world.leases.fail();
     world.kill(nodes[2]);
     await world.clock.advance(120_000);
@@ -103,8 +111,8 @@ describe("the cluster record", () => {
     expect(await msUntil(() => isUp(added))).toBeLessThan(1_500);
   });
 
-  it("lets suspended nodes resume without the registry when the silent member returns", async () => {
-    const { msUntil, nodes, running, world } = await form(3);
+  it("lets suspended nodes with continue resume without the registry when the silent member returns", async () => {
+    const { msUntil, nodes, running, world } = await formGoingOn(3);
     world.leases.fail();
     world.pause(nodes[2], 20_000);
     await world.clock.advance(19_900);

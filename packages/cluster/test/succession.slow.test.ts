@@ -27,20 +27,27 @@ function lose(world: SimulatedCluster, nodes: readonly ClusterSystem[]): void {
   }
 }
 
-/** Processes on one machine. */
-async function formMachine(size: number, seed = 1) {
+/** Forms a cluster of so many processes, which are spread over so many machines. */
+async function formOn(machines: number, size: number, seed = 1, configure?: (settings: ClusterSettings) => void) {
   const formed = await form(0, true, true, seed);
   for (let at = 0; at < size; at++) {
-    const node = await formed.start("10.0.0.1", ({ node }) => void Object.assign(node, { port: 7337 + at }));
+    const node = await formed.start(`10.0.0.${1 + (at % machines)}`, (settings) => {
+      settings.node.port = 7337 + Math.floor(at / machines);
+      configure?.(settings);
+    });
     await formed.world.clock.settle(node.cluster.joined());
   }
   await formed.world.clock.advance(6_000 + 700 * seed);
   return { ...formed, nodes: formed.world.running };
 }
 
-describe.for([1, 3])("a cluster of %i on one machine", (size) => {
+describe.for([
+  { size: 1, machines: 1 },
+  { size: 3, machines: 1 },
+  { size: 3, machines: 3 },
+])("a cluster of $size on $machines machines", ({ machines, size }) => {
   it.for(SEEDS)("has stopped its instance before its replacement starts one (seed %i)", async (seed) => {
-    const { msUntil, nodes, running, start, world } = await formMachine(size, seed);
+    const { msUntil, nodes, running, start, world } = await formOn(machines, size, seed);
     const heal = isolate(world, nodes);
     const replacement = await start(OTHERS[0]);
     let most = 0;
@@ -62,7 +69,7 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
   });
 
   it.for(SEEDS)("stops no instance in an interruption of the registry of 5 s (seed %i)", async (seed) => {
-    const { nodes, warnings, world } = await formMachine(size, seed);
+    const { nodes, warnings, world } = await formOn(machines, size, seed);
     const heal = isolate(world, nodes);
     await world.clock.advance(5_000);
     heal();
@@ -71,7 +78,7 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
   });
 
   it("is suspended in a long outage of the registry, says why, and resumes after it", async () => {
-    const { msUntil, nodes, running, world } = await formMachine(size);
+    const { msUntil, nodes, running, world } = await formOn(machines, size);
     world.leases.fail();
     await world.clock.advance(600_000);
     expect([nodes.every(isUp), running().length]).toEqual([true, 0]);
@@ -86,7 +93,7 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
   it.for([0, 1_200, 2_500, 3_700])(
     "has stopped before its replacement starts, if the registry returns for a read but not for a renewal (%i ms)",
     async (laterMs) => {
-      const { nodes, running, start, world } = await formMachine(size);
+      const { nodes, running, start, world } = await formOn(machines, size);
       await world.clock.advance(laterMs);
       for (let round = 0; round < 2; round++) {
         const heal = isolate(world, nodes);
@@ -104,9 +111,9 @@ describe.for([1, 3])("a cluster of %i on one machine", (size) => {
   );
 
   it.for(SEEDS)("leaves a record that lets a process at a new address start at once (seed %i)", async (seed) => {
-    const { msUntil, nodes, recorded, running, start, world } = await formMachine(size, seed);
+    const { msUntil, nodes, recorded, running, start, world } = await formOn(machines, size, seed);
     await world.clock.settle(Promise.all(nodes.map((node) => node.shutdown())));
-    world.network.powerOff("10.0.0.1");
+    for (const node of nodes) world.network.powerOff(hostOf(node));
     expect(recorded()).toEqual([]);
     await start(OTHERS[0]);
     expect(await msUntil(() => running().length === 1)).toBeLessThan(500);
@@ -149,7 +156,8 @@ it("the only node begins no call in the first moment after a pause in which it w
 describe("settings.withoutRegistry", () => {
   it.for([
     [1, "continue", 1],
-    [3, "auto", 1],
+    [3, "continue", 1],
+    [3, undefined, 0],
     [3, "suspend", 0],
   ] as const)(
     "of %i machines is %s, so a long outage of the registry leaves %i instance",
@@ -169,16 +177,36 @@ describe("settings.withoutRegistry", () => {
     await expect(start(undefined, setting("suspend"))).rejects.toThrow(/^settings.withoutRegistry .*has a backend/);
   });
 
-  it("refuses another value", async () => {
+  it.for(["auto", "stop"])("refuses the value %s", async (value) => {
     const { start } = await form(0);
-    await expect(start(undefined, setting("stop" as never))).rejects.toThrow(
-      /withoutRegistry.*"auto", "suspend" or "continue"/,
-    );
+    await expect(start(undefined, setting(value as never))).rejects.toThrow(/withoutRegistry.*"suspend" or "continue"/);
   });
 });
 
-it("a cluster on several machines ends when it finds the record of its replacement", async () => {
-  const { msUntil, nodes, running, start, world } = await form(3);
+describe.for([
+  { size: 2, lacking: 1 },
+  { size: 3, lacking: 2 },
+  { size: 10, lacking: 9 },
+])("if $lacking of $size nodes lose the registry", ({ lacking, size }) => {
+  it.for(SEEDS)("no instance stops, because the reads of another member stand in (seed %i)", async (seed) => {
+    const { nodes, running, warnings, world } = await form(size, true, true, seed);
+    world.leases.cutOff(nodes.slice(0, lacking).map(hostOf));
+    await world.clock.advance(60_000);
+    expect(warnings.filter((message) => message.includes("stops what it owns"))).toEqual([]);
+    expect(running().map(hostOf)).toEqual(["10.0.0.1"]);
+  });
+
+  it("they stop their instances when the last member loses it, although they still ask each other", async () => {
+    const { msUntil, nodes, running, world } = await form(size);
+    world.leases.cutOff(nodes.slice(0, lacking).map(hostOf));
+    await world.clock.advance(20_000);
+    world.leases.cutOff(nodes.map(hostOf));
+    expect(await msUntil(() => running().length === 0)).toBeLessThan(8_100);
+  });
+});
+
+it("a cluster that goes on without the registry ends when it finds the record of its replacement", async () => {
+  const { msUntil, nodes, running, start, world } = await formOn(3, 3, 1, setting("continue"));
   isolate(world, nodes);
   const replacement = await start(OTHERS[0]);
   await msUntil(() => running().includes(replacement));
@@ -189,20 +217,25 @@ it("a cluster on several machines ends when it finds the record of its replaceme
 
 describe("a process at a new address", () => {
   it.for([
-    [1, 0, 11_000],
-    [1, 60_000, 2_000],
-    [3, 0, 21_000],
-    [3, 60_000, 2_000],
-  ] as const)("replaces %i machines that were lost %i ms ago within %i ms", async ([size, agoMs, limitMs]) => {
-    for (const seed of SEEDS) {
-      const { msUntil, nodes, running, start, world } = await form(size, true, true, seed);
-      await world.clock.advance(1_300 * seed);
-      lose(world, nodes);
-      await world.clock.advance(agoMs);
-      for (const host of OTHERS.slice(0, size)) await start(host);
-      expect(await msUntil(() => running().length === 1)).toBeLessThan(limitMs);
-    }
-  });
+    [1, "suspend", 0, 11_000],
+    [1, "suspend", 60_000, 2_000],
+    [3, "suspend", 0, 11_000],
+    [3, "suspend", 60_000, 11_000],
+    [3, "continue", 0, 21_000],
+    [3, "continue", 60_000, 2_000],
+  ] as const)(
+    "replaces %i machines with %s that were lost %i ms ago within %i ms",
+    async ([size, value, agoMs, limitMs]) => {
+      for (const seed of SEEDS) {
+        const { msUntil, nodes, running, start, world } = await formOn(size, size, seed, setting(value));
+        await world.clock.advance(1_300 * seed);
+        lose(world, nodes);
+        await world.clock.advance(agoMs);
+        for (const host of OTHERS.slice(0, size)) await start(host);
+        expect(await msUntil(() => running().length === 1)).toBeLessThan(limitMs);
+      }
+    },
+  );
 
   it("says what it waits for", async () => {
     const { nodes, start, world } = await form(1);

@@ -9,8 +9,14 @@ export const isUp = ({ cluster }: ClusterSystem) => cluster.situation.code === "
 export const idsOf = (nodes: ClusterSystem[]) => nodes.map(({ cluster }) => cluster.self.id).sort();
 export const byLease = (settings: ClusterSettings) => void Object.assign(settings, { downing: leaseMajority() });
 
-/** Nodes that all host a singleton, which runs on the first one. */
-export async function form(size: number, hasBackend = true, hasStore = true, seed = 1) {
+/** Nodes that all host a singleton, which runs on the first one. All nodes get the settings in `shared`. */
+export async function form(
+  size: number,
+  hasBackend = true,
+  hasStore = true,
+  seed = 1,
+  shared: Partial<ClusterSettings> = {},
+) {
   const world = new SimulatedCluster(
     hasBackend ? { seed, backend: true } : { seed, discovery: true, leases: true, configure: byLease },
   );
@@ -28,6 +34,7 @@ export async function form(size: number, hasBackend = true, hasStore = true, see
           warn: (_, message) => void warnings.push(message),
         };
         settings.leadership.minimumMembers = 1;
+        Object.assign(settings, shared);
         configure?.(settings);
       },
     });
@@ -59,4 +66,9 @@ export async function form(size: number, hasBackend = true, hasStore = true, see
   const running = () => [...owners].filter((system) => world.isRunning(system));
   const nodes = world.running as [ClusterSystem, ClusterSystem, ClusterSystem, ...ClusterSystem[]];
   return { world, nodes, values, infos, warnings, start, msUntil, record, recorded, running };
+}
+
+/** Like {@link form}, with nodes that keep their instances without the registry. */
+export function formGoingOn(size: number) {
+  return form(size, true, true, 1, { withoutRegistry: "continue" });
 }

@@ -29,7 +29,7 @@ it.each<[string, string, Change]>([
     "failureDetector",
     ({ failureDetector }) => ({ failureDetector: { ...failureDetector, gossipFanout: 4 } }),
   ],
-  ["suspension on one machine", "withoutRegistry", () => ({ withoutRegistry: "continue" })],
+  ["suspension without the registry", "withoutRegistry", () => ({ withoutRegistry: "continue" })],
   ["generated secret", "insecure", () => ({ insecure: true })],
   ["generated secret", "discovery", (_, { registry }) => ({ discovery: registry.discovery() })],
 ])("explain says that the %s is turned off by settings.%s", async (protection, setting, change) => {

@@ -233,6 +233,11 @@ function joinDuringPartition(cluster: string): Family {
   return { name: `join in a partition of ${cluster}`, cluster, dimensions, repairAt: 24_000 };
 }
 
+/** Each way to set the nodes to `suspend` or `continue`. */
+function withEachSetting(cluster: string): string[] {
+  return product(namesIn(cluster).map((name) => [name, `${name}:continue`])).map((specs) => specs.join(" "));
+}
+
 const MANY_SPANS = spans([0, 1_500, 4_000, 8_000], [3_000, 5_000, 9_000, FOR_GOOD]);
 const FEW_SPANS = spans([0, 4_000], [5_000, FOR_GOOD]);
 
@@ -241,26 +246,26 @@ export const QUICK_FAMILIES: readonly Family[] = [
   partition("a b", MANY_SPANS),
   ...["a", "a:unpromised"].map(newcomer),
   twoOutages("a"),
-  ...["a", "a b", "a b@a"].map(lostLease),
-  ...["a", "a b@a"].map(failingWrites),
+  ...["a", "a b", "a:continue b:continue"].map(lostLease),
+  ...["a", "a b"].map(failingWrites),
   ...["a", "a b"].map(restart),
 ];
 
 /** Several minutes. */
 export const NIGHTLY_FAMILIES: readonly Family[] = [
   partition("a b", MANY_SPANS, 400),
-  partition("a b@a", MANY_SPANS),
+  partition("a:continue b:continue", MANY_SPANS),
   partition("a b@a", MANY_SPANS, 400),
   partition("a b c", FEW_SPANS),
   ...["a b", "a b c"].map(secondFault),
-  ...["a b", "a b@a", "a:suspend b:suspend"].map(newcomer),
-  twoOutages("a b@a"),
-  ...["a b@a", "a b c"].map(restart),
+  ...[...withEachSetting("a b"), "a b@a"].map(newcomer),
+  twoOutages("a b"),
+  ...["a b@a", "a b c", "a:continue b:continue c:continue"].map(restart),
   joinDuringPartition("a b"),
 
   partition("a b c", FEW_SPANS, 400),
-  partition("a b@a c@a", FEW_SPANS),
-  ...["a b c", "a b@a c@a"].map(newcomer),
+  partition("a:continue b:continue c:continue", FEW_SPANS),
+  ...[...withEachSetting("a b c"), "a b@a c@a"].map(newcomer),
   joinDuringPartition("a b c"),
 ];
 

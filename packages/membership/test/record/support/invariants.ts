@@ -17,9 +17,9 @@ export class Violation extends Error {}
 /**
  * No node runs instances in the place of another node while that node still has instances.
  *
- * The one exception is a cluster that goes on without the registry, as one on several machines does. If none of its members
- * has reached the registry for so long that its lease has expired, a new process may replace it. The old cluster then has
- * to stop when it reaches the registry again.
+ * The one exception is a node that is set to go on without the registry. If no member of its cluster has reached the
+ * registry for so long that the lease has expired, a new process may replace the cluster. The node then has to stop when
+ * it reaches the registry again.
  */
 export class OneInstance implements Observer {
   /** Whether the exception has applied. */
@@ -70,10 +70,7 @@ export class OneInstance implements Observer {
       const member = former.table.get(self.id);
       return member !== undefined && counts(member);
     });
-    const { withoutRegistry } = former.options;
-    const isOneMachine = members.every(({ self }) => self.host === former.self.host);
-    if (members.includes(taker) || withoutRegistry === "suspend" || (isOneMachine && withoutRegistry === "auto"))
-      return false;
+    if (members.includes(taker) || former.options.withoutRegistry === "suspend") return false;
     const outages = members.map((member) => this.#outages.get(member) ?? { from: Infinity, until: Infinity });
     const until = Math.min(agenda.now, ...outages.map((outage) => outage.until));
     const awayMs = until - Math.max(...outages.map((outage) => outage.from));

@@ -17,13 +17,17 @@ export function replay(transcript: string): string {
   return lines.flatMap((line) => [line, ...(line === "" || line.startsWith("#") ? [] : narrator.run(line))]).join("\n");
 }
 
-/** Leaves out routine: reads, dials, repetitions of an accusation, and a line that a node has just had. */
+/**
+ * Leaves out routine: reads, dials, repetitions of an accusation, and a line that a node has just had. Nodes without the
+ * registry keep exchanging "doubt" and "vouch", so each of those lines appears once below a command.
+ */
 class Narrator implements Observer {
   readonly #world: World;
   readonly #lines: string[] = [];
   readonly #reads = new Map<string, number>();
   /** What has been told of each node since it last changed anything. */
   readonly #told = new Map<ModelNode, Set<string>>();
+  readonly #exchanges = new Set<string>();
   #record = "";
 
   constructor(world: World) {
@@ -32,6 +36,7 @@ class Narrator implements Observer {
 
   run(command: string): string[] {
     if (command === "reads") return [INDENT + this.#takeReads()];
+    this.#exchanges.clear();
     this.#world.run(command);
     const lines = this.#lines.splice(0);
     if (command === "restore") this.#record = "";
@@ -46,7 +51,10 @@ class Narrator implements Observer {
     const text = this.#describe(event);
     const told = this.#told.get(node) ?? new Set();
     if (text === undefined || told.has(text)) return;
-    if (event.kind === "send" || event.kind === "callRoll") told.add(text);
+    if (event.kind === "send" && ["doubt", "vouch"].includes(event.message.kind)) {
+      if (this.#exchanges.has(name + text)) return;
+      this.#exchanges.add(name + text);
+    } else if (event.kind === "send" || event.kind === "callRoll") told.add(text);
     else told.clear();
     this.#told.set(node, told);
     const { agenda, formedAt } = this.#world;

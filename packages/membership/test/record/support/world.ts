@@ -49,7 +49,7 @@ export class World {
    * | `drop-lease` | the registry loses the lease of the formation |
    * | `wait 1000` | lets milliseconds pass |
    *
-   * A name in `cluster` and `start` can end in `:unpromised`, `:recordless`, `:refused` or `:suspend`.
+   * A name in `cluster` and `start` can end in `:unpromised`, `:recordless`, `:refused` or `:continue`.
    */
   run(command: string): void {
     const [verb, ...words] = command.split(" ");
@@ -122,7 +122,7 @@ export class World {
       name,
       host: `host-${other}`,
       port: relation === "@" ? PORT + this.nodes.length : PORT,
-      withoutRegistry: flags.includes("suspend") ? "suspend" : flags.includes("unpromised") ? NO_PROMISE : "auto",
+      withoutRegistry: flags.includes("continue") ? "continue" : flags.includes("unpromised") ? NO_PROMISE : "suspend",
       keepsRecord: !flags.includes("recordless"),
       isRefused: flags.includes("refused"),
     };
