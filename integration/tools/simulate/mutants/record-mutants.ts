@@ -101,16 +101,23 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: OUTAGE_RULES.healthyStay,
     fault: "the members do not read the record at rest",
-    focus: "^[2-6] nodes; a filtered process starts at 0 for [34]\\d{4} ms$",
+    focus: "^[2-6] nodes that go on.*; a filtered process starts at 0 for [34]\\d{4} ms$",
     file: MACHINE,
     edits: [["usualMs, now);\n    } else {", "usualMs, now);\n    } else if (false) {"]],
   },
   {
     invariant: SIDE_RULES.oneInstance,
-    fault: "a cluster on one machine goes on without the registry",
+    fault: "the only node goes on without the registry",
     focus: "^1 nodes; the oldest is isolated",
     file: `${RECORD}/rules/self-fencing.ts`,
     edits: [["const binds = applies &&", "const binds = false &&"]],
+  },
+  {
+    invariant: OUTAGE_RULES.keysReturn,
+    fault: "no member stands in for a node without the registry",
+    focus: "^[3-6] nodes; the oldest lacks the database at 0 for [34]\\d{4} ms$",
+    file: MACHINE,
+    edits: [["if (this.decides) this.#selfFencing.askStandIns(now);", ""]],
   },
   {
     invariant: OUTAGE_RULES.keysReturn,

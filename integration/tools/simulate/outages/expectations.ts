@@ -52,11 +52,11 @@ export function expectations(plan: OutagePlan): Expectations {
         : [],
     backAfterMs: isByLease
       ? overAt + BOUND_MS.byLease
-      : (isReplaced ? overAt + BOUND_MS.allReplaced : Math.max(...times)) + slowMs,
+      : (isReplaced ? overAt + BOUND_MS.replacedLate : Math.max(...times)) + slowMs,
   };
 }
 
-function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: boolean): number {
+function backAfter(fault: Fault, { faults, restartMs, size, withoutRegistry }: OutagePlan, wins: boolean): number {
   const { afterMs, kind, lastsMs } = fault;
   // Nodes that end meanwhile can leave the silent ones as the majority.
   const nodesOf = (kinds: RegExp) => faults.flatMap((each) => (kinds.test(each.kind) ? each.nodes : []));
@@ -67,7 +67,7 @@ function backAfter(fault: Fault, { faults, restartMs, size }: OutagePlan, wins: 
     other.afterMs < afterMs + BOUND_MS.killed && afterMs < endOf(other) + BOUND_MS.recovered;
   if (ENDS.test(kind) && faults.some((other) => SEPARATES.test(other.kind) && isDuring(other)))
     return afterMs + silentMs;
-  if (/lost/.test(kind)) return afterMs + (size === 1 ? BOUND_MS.replaced : BOUND_MS.allReplaced);
+  if (/lost/.test(kind)) return afterMs + (withoutRegistry === "suspend" ? BOUND_MS.replaced : BOUND_MS.replacedLate);
   if (/isolated/.test(kind) && size === 1) return afterMs + BOUND_MS.replaced;
   if (/all crash|most crash/.test(kind)) return afterMs + restartMs + BOUND_MS.restarted;
   if (/crashes|killed|leaves/.test(kind)) return afterMs + (faults.length > 1 ? BOUND_MS.restarted : BOUND_MS.killed);

@@ -44,6 +44,7 @@ export interface Fault {
 export interface OutagePlan extends WorldPlan {
   readonly about: string;
   readonly faults: readonly Fault[];
+  readonly withoutRegistry: "suspend" | "continue";
 }
 
 /** Pairs that break a documented condition of the guarantees. */
@@ -89,15 +90,19 @@ export function makeOutagePlan(seed: number, [least, most]: readonly [number, nu
     const isDeployed = faults.length === 1 && /machines|cut off/.test(first.kind) && random() < 0.25;
     faults.push(make(isDeployed ? "a node leaves" : pick(random, kinds.filter(fits)), afterMs));
   }
-  const about = `${size} nodes; ${faults.map(describe).join("; ")}`;
+  const restartMs = pick(random, [100, 1_000, 5_000]);
+  // Nodes that go on may run twice if all of them are cut off and replaced. One fault does that only to a single node.
+  const goesOn = size > 1 && faults.length === 1 && random() < 0.5;
+  const about = `${size} nodes${goesOn ? " that go on without the registry" : ""}; ${faults.map(describe).join("; ")}`;
   return {
     seed,
     about,
     size,
     strategy: "backend",
     listed: undefined,
-    restartMs: pick(random, [100, 1_000, 5_000]),
+    restartMs,
     faults,
+    withoutRegistry: goesOn ? "continue" : "suspend",
   };
 }
 

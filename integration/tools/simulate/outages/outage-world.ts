@@ -25,6 +25,7 @@ export class OutageWorld extends SupervisedWorld {
   readonly withoutRecord = new Set<string>();
   /** All versions of the record, from before the first. */
   readonly backups: (VersionedValue | undefined)[] = [undefined];
+  readonly withoutRegistry: OutagePlan["withoutRegistry"];
   readonly #cutOff = new Set<readonly string[]>();
   /** Each node that the record has ever listed, and `leases` once those have decided. */
   readonly #admitted = new Set<string>();
@@ -33,6 +34,7 @@ export class OutageWorld extends SupervisedWorld {
 
   constructor(plan: OutagePlan, onTrace?: (line: string) => void) {
     super(plan, onTrace);
+    this.withoutRegistry = plan.withoutRegistry;
     this.#numbers = plan.size;
     this.#hostCount = (plan.faults.length + 1) * (plan.size + 1);
     const lagMs = (random: () => number) => this.slowMs + 1 + 9 * random();
@@ -108,6 +110,7 @@ export class OutageWorld extends SupervisedWorld {
   protected override configure(settings: ClusterSettings): void {
     const { host } = settings.node;
     if (this.withoutRecord.has(host)) settings.downing = leaseMajority({ stableMs: 500, holdMs: 60_000 });
+    else if (this.withoutRegistry === "continue") settings.withoutRegistry = "continue";
     settings.register = (container) => {
       const direct = container.resolve<Transport>(CLUSTER_TOKENS.transport);
       const connect: Transport["connect"] = async (to, ...rest) => {

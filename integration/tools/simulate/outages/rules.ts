@@ -6,7 +6,7 @@ export const OUTAGE_RULES = Object.freeze({
   healthyJob: "a stored job on a healthy node is on time while the database works",
   inBeforeUp: "a node is in the record before it is up, or leases decide",
   recorded: "the record lists the members",
-  rest: "at rest, no node writes the record, and the nodes read it only a few times a second",
+  rest: "at rest, no node writes the record, and no node reads it more often than it has to",
 });
 
 /** The times of docs/production/guarantees.md, in milliseconds. To `replaced`, the page adds 3 s for a real start. */
@@ -17,9 +17,10 @@ export const BOUND_MS = Object.freeze({
   silent: 12_000,
   /** If most machines are silent. */
   mostSilent: 15_000,
-  /** From the start of the new processes, if the only machine is lost, and if all of several are. */
+  /** From the start of the new processes, if all machines are lost. */
   replaced: 12_000,
-  allReplaced: 25_000,
+  /** The same if the nodes go on without the registry, or if a second fault delays the new processes. */
+  replacedLate: 25_000,
   /** From the end of an outage of the database, or of a fault that has removed no node. */
   recovered: 3_000,
   /** A fault that is no longer than this removes no node. */

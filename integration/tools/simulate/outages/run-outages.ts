@@ -14,9 +14,11 @@ import { OUTAGE_RULES } from "./rules.ts";
 
 /** How long a cluster may take to form, and to be one again after the last fault, in milliseconds. */
 const UNITED_MS = 150_000;
-/** How long the nodes have to be at rest, in milliseconds, and how often in a second they may then read the record. */
+/** How long the nodes have to be at rest, in milliseconds. */
 const REST_MS = 8_000;
-const READS_AT_REST = 4;
+/** How often in a second a node may then read the record, and how often all nodes together may with `continue`. */
+const READS_OF_NODE = 2;
+const READS_OF_CLUSTER = 4;
 /** How long before their deadline all keys are called, and how often one is called before that. In milliseconds. */
 const LAST_CALLS_MS = 200;
 const CALL_EVERY_MS = 200;
@@ -114,7 +116,9 @@ async function comesToRest(world: OutageWorld, owners: OwnersProgram): Promise<b
   const count = () => ({ at: world.now, reads: world.reads, writes: world.backups.length });
   let last = count();
   const rests = () => {
-    const mayRead = (READS_AT_REST * (world.now - last.at)) / 1_000 + world.running.length;
+    const { length } = world.running;
+    const perSecond = world.withoutRegistry === "continue" ? READS_OF_CLUSTER : READS_OF_NODE * length;
+    const mayRead = (perSecond * (world.now - last.at)) / 1_000 + length;
     if (world.backups.length !== last.writes || world.reads - last.reads > mayRead) last = count();
     return world.now - last.at >= REST_MS && isWhole() && isRecorded();
   };

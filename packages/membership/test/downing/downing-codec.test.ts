@@ -15,6 +15,7 @@ it.each([
   [{ kind: "down", from: "a", to: "b" }, "node ids must be strings"],
   [{ kind: "record", text: 1 }, "must be a string"],
   [{ kind: "doubt", since: -1 }, "a duration must be 0 or more"],
+  [{ kind: "vouch", since: 1, readAgoMs: -1 }, "a duration must be 0 or more"],
 ])("the downing message %j is refused", (fields, why) => {
   expect(() => decode(fields)).toThrow(why);
 });
