@@ -18,6 +18,8 @@ const [port = "3001", path = "data/chats.db"] = process.argv.slice(2);
 
 const system = await ClusterSystem.start("agent", (settings) => {
   settings.backend = DATABASE_URL ? postgresBackend({ url: DATABASE_URL }) : sqliteBackend({ path });
+  // Lets answers go on through a failover. A second instance does no harm: chats are stored, and tools are idempotent.
+  if (DATABASE_URL) settings.withoutRegistry = "continue";
   if (!DATABASE_URL) settings.node.port = 0; // any free port, which the other processes learn from the backend
 });
 const chats = entities(system).host("chat", { actor: Chat, store: true, maxAlarmAttempts: 5 });
