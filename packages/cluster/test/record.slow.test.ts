@@ -85,7 +85,9 @@ describe("the cluster record", () => {
   it.for([false, true])(
     "admits a restarted process in place of its predecessor, which cannot find the cluster in an outage (store: %s)",
     async (hasStore) => {
-      const { msUntil, nodes, running, start, world } = await form(2, true, hasStore);
+      // Without a store, the singleton is to move during the outage.
+      const withoutRegistry = hasStore ? "suspend" : "continue";
+      const { msUntil, nodes, running, start, world } = await form(2, true, hasStore, 1, { withoutRegistry });
       for (const part of [world.leases, world.registry]) part.fail();
       world.kill(nodes[0]);
       await world.clock.advance(1_000);

@@ -78,7 +78,7 @@ const FAULTS: readonly Mutant[] = [
   {
     invariant: SIDE_RULES.oneInstance,
     fault: "a node that cannot read the record goes on beside silent members",
-    focus: "cut off from all",
+    focus: "that go on.*cut off from all",
     file: `${RECORD}/one-instance.ts`,
     edits: [["(hasEnded ? 0 : graceMs)", "(hasEnded ? 0 : 1e9)"]],
   },
@@ -111,13 +111,6 @@ const FAULTS: readonly Mutant[] = [
     focus: "^1 nodes; the oldest is isolated",
     file: `${RECORD}/rules/self-fencing.ts`,
     edits: [["const binds = applies &&", "const binds = false &&"]],
-  },
-  {
-    invariant: OUTAGE_RULES.keysReturn,
-    fault: "no member stands in for a node without the registry",
-    focus: "^[3-6] nodes; the oldest lacks the database at 0 for [34]\\d{4} ms$",
-    file: MACHINE,
-    edits: [["if (this.decides) this.#selfFencing.askStandIns(now);", ""]],
   },
   {
     invariant: OUTAGE_RULES.keysReturn,

@@ -13,78 +13,81 @@ const CLAIM = `${RECORD}/rules/self-fencing.ts`;
 const CONFIRMATION = `${RECORD}/rules/confirmation.ts`;
 const SUCCESSION = `${RECORD}/rules/succession.ts`;
 const MACHINE = `${RECORD}/machine/record-machine.ts`;
+/** A node that suspends itself without the registry often stops in time in spite of a fault in another rule. */
+const TWO_GO_ON = "a:continue b:continue";
+const THREE_GO_ON = `${TWO_GO_ON} c:continue`;
 const NO_DOWNING = ['if (nodeIds.length > 0) this.#emit({ kind: "down", nodeIds });', ""] as const;
 
 export const SEARCH_MUTANTS: readonly SearchMutant[] = [
   {
     fault: "the record confirms an accused node",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: CONFIRMATION,
     edits: [[" || isAccused(record, side.selfId)", ""]],
   },
   {
     fault: "the grace never ends",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: INEQUALITY,
     edits: [["(hasEnded ? 0 : graceMs)", "(hasEnded ? 0 : 1e9)"]],
   },
   {
     fault: "a record without an accusation confirms a node for as long as any other",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: INEQUALITY,
     edits: [["Math.min(undisputedUntil, missingSince + undisputedMs)", "undisputedUntil"]],
   },
   {
     fault: "the accuser does not wait for the grace",
-    family: "partition of a b c",
+    family: `partition of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["missingSince + noticeMs + graceMs", "-Infinity"]],
   },
   {
     fault: "the accuser does not wait for confirmations from before its accusation",
-    family: "partition of a b c",
+    family: `partition of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["accusedAt + confirmedMs;", "accusedAt;"]],
   },
   {
     fault: "the accuser does not wait for confirmations from before the calm",
-    family: "two faults of a b c",
+    family: `two faults of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["calmSince + confirmedMs,", "-Infinity,"]],
   },
   {
     fault: "the accuser does not wait for confirmations from the calm",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: INEQUALITY,
     edits: [["missingSince + noticeMs + undisputedMs", "-Infinity"]],
   },
   {
     fault: "the accuser does not wait for the instances to stop",
-    family: "partition of a b c",
+    family: `partition of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["afterElection) + stoppedMs", "afterElection)"]],
   },
   {
     fault: "a minority does not wait for a majority",
-    family: "partition of a b c",
+    family: `partition of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["suspendedAt + electionMs", "suspendedAt"]],
   },
   {
     fault: "a minority stops waiting as soon as it misses only half of the members",
-    family: "two faults of a b c",
+    family: `two faults of ${THREE_GO_ON}`,
     file: INEQUALITY,
     edits: [["missedMostAt + noticeMs", "missedMostAt"]],
   },
   {
     fault: "half of the members count as a majority",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: CONFIRMATION,
     edits: [["side.weight.size > mayAccuse.length", "side.weight.size >= mayAccuse.length"]],
   },
   {
     fault: "a silent member counts as ended",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: `${RECORD}/rules/accusation-clock.ts`,
     edits: [["return hasEnded && !this.#objectors.has(id);", "return true;"]],
   },
@@ -144,13 +147,13 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
   },
   {
     fault: "a successor with proof of one end replaces a silent majority",
-    family: "restart in a:continue b:continue c:continue",
+    family: `restart in ${THREE_GO_ON}`,
     file: SUCCESSION,
     edits: [["if (2 * open.filter(", "if (0 * open.filter("]],
   },
   {
     fault: "a cluster does not end the accusation of a successor",
-    family: "newcomer beside a:continue b:continue",
+    family: `newcomer beside ${TWO_GO_ON}`,
     file: `${RECORD}/rules/dispute.ts`,
     edits: [["const { by } = accusation;", "const { by } = accusation; if (isBySuccessor(accusation)) return false;"]],
   },
@@ -168,7 +171,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
   },
   {
     fault: "neither the record of another cluster nor its tombstones expel a node",
-    family: "newcomer beside a:continue b:continue",
+    family: `newcomer beside ${TWO_GO_ON}`,
     file: MACHINE,
     edits: [
       ["if (isForeign || wasSuspended || record.tombstones.includes(selfId))", "return undefined; if (false)"],
@@ -177,7 +180,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
   },
   {
     fault: "a tombstone downs no member",
-    family: "partition of a b",
+    family: `partition of ${TWO_GO_ON}`,
     file: MACHINE,
     edits: [NO_DOWNING],
   },

@@ -257,7 +257,7 @@ export const NIGHTLY_FAMILIES: readonly Family[] = [
   partition("a:continue b:continue", MANY_SPANS),
   partition("a b@a", MANY_SPANS, 400),
   partition("a b c", FEW_SPANS),
-  ...["a b", "a b c"].map(secondFault),
+  ...["a b", "a b c", "a:continue b:continue c:continue"].map(secondFault),
   ...[...withEachSetting("a b"), "a b@a"].map(newcomer),
   twoOutages("a b"),
   ...["a b@a", "a b c", "a:continue b:continue c:continue"].map(restart),
