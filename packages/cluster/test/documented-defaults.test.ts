@@ -47,7 +47,7 @@ function defaults(backend: boolean): { path: string; value: unknown }[] {
 const DEFAULTS = defaults(false);
 
 it("the reference gives the value that each setting has by default", () => {
-  const settings = { ...defaultSettings(), withoutRegistry: "suspend" };
+  const settings = defaultSettings();
   expect(new Set(DEFAULTS.map(({ path }) => path.split(".")[0]))).toEqual(new Set(Object.keys(settings)));
   for (const { path, value } of DEFAULTS) {
     const actual = Reflect.get(...placeOf(settings, path));

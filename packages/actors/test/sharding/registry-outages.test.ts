@@ -46,7 +46,12 @@ type Work = (cart: Awaited<ReturnType<typeof fillCarts>>[number]) => Promise<unk
 it.for<[string, Work]>([
   ["is idle", async () => {}],
   ["waits in a method", (cart) => cart.save()],
-  ["has an open stream", (cart) => Array.fromAsync(cart.follow())],
+  [
+    "has an open stream",
+    async (cart) => {
+      for await (const _ of cart.follow());
+    },
+  ],
 ])("an entity without a store that %s keeps its state through an outage of the registry", async ([, work]) => {
   await using world = new SimulatedCluster({ backend: true, seed: 1 });
   const carts = await fillCarts(world, Cart);
