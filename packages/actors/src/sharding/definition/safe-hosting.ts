@@ -22,7 +22,7 @@ export function refuseSilentLoss(
 ): void {
   refuseForeignHook(actor, actor.prototype);
   const refuse = (why: string) => new ActorError("INVALID_OPTION", `${owner} ${why}.`);
-  const has = (hook: string) => hook in actor.prototype;
+  const has = (hook: string) => typeof Reflect.get(actor.prototype, hook) === "function";
   const choice = "Write host(…, { actor, store: true }), or store: false to keep everything in memory";
   if (store === undefined && args.some(hasStoreOption))
     throw refuse(`has store as an argument of its constructor, so nothing would be stored. ${choice}`);

@@ -63,7 +63,13 @@ class Deployment extends Simulation {
     await this.united(this.running, 60_000);
     // The node learns of the other hosts first.
     await this.clock.advance(1_000);
-    system.singleton.host("clerk", { ...this.#options, actor: Clerk }, program, version, this.attempts);
+    system.singleton.host(
+      "clerk",
+      { ...this.#options, actor: Clerk, handsOverCache: true },
+      program,
+      version,
+      this.attempts,
+    );
     await this.clock.advance(500);
     return system;
   }
