@@ -15,4 +15,10 @@ export interface Step {
  *
  *     { words: "`servers` | `url`", replace: "servers:", by: "url:", files: /nats/ },
  */
-export const STEPS: readonly Step[] = [];
+export const STEPS: readonly Step[] = [
+  {
+    words: "Delete `settings.actors.copyLocalCalls` and `settings.actors.detachLocalCalls`",
+    replace: /^ *(settings\.)?actors\.(copy|detach)LocalCalls = .*\n/gm,
+    by: "",
+  },
+];
