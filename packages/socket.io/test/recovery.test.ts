@@ -150,6 +150,23 @@ describe("a revocation", () => {
 
     second?.complete(exported());
     second?.revoke(revocation);
-    expect([isKept, fetched !== undefined, second?.resumed("socket") !== "revoked"]).toEqual([lasts, lasts, lasts]);
+    expect([isKept, fetched !== undefined, second?.resumed("socket")?.left.length === 0]).toEqual([
+      lasts,
+      lasts,
+      lasts,
+    ]);
+  });
+
+  it.each([
+    ["leaves a room", { ...user, left: ["red"] }, { left: ["red"], isDisconnected: false }],
+    ["is disconnected", user, { left: session.rooms, isDisconnected: true }],
+  ])("treats a restored client that %s like a connected one", (_, revocation, outcome) => {
+    keep(first, "a.1");
+    first?.persist(session);
+    second?.complete(first?.exportSession("secret", "a.1") ?? expect.unreachable());
+    keep(second, "a.2", ["red"]);
+    second?.revoke(revocation);
+    keep(second, "a.3", ["red"]);
+    expect(second?.resumed("socket")).toMatchObject({ ...outcome, missed: [expect.anything()] });
   });
 });
