@@ -1,6 +1,7 @@
 import { DistributedActor, receptionKey, wireType, withOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
+import { keptMegabytes } from "../../../../core/test/support/collect-garbage.js";
 import { pair } from "../../support/pair.js";
 import { StoredWorld } from "../../support/stored-world.js";
 
@@ -137,6 +138,26 @@ describe("a caller that uses one object for several calls", () => {
     const tagged = tagEach((name, tags) => posts.get(name).tag(tags));
     entities(system).host("post", Post);
     expect(await world.clock.settle(tagged)).toEqual([["ada"], ["bob"]]);
+  });
+
+  it("gives each entity its own large arguments, which take little heap while they wait", async () => {
+    await using world = new StoredWorld();
+    const { system } = await world.add();
+    const posts = entities(system).proxy("post", Post);
+    const rows = Array.from({ length: 2_000 }, () => ({ of: "" }));
+    const name = (at: number) => {
+      for (const row of rows) row.of = `${at}`;
+      return rows as never;
+    };
+    const tagged: Promise<unknown>[] = [];
+    const megabytes = await keptMegabytes(() => {
+      for (let at = 0; at < 100; at++) tagged.push(posts.get(`${at}`).tag(name(at)));
+    });
+    // The objects of 100 copies take 8 MB.
+    expect(megabytes).toBeLessThan(4);
+    entities(system).host("post", Post);
+    const results = await world.clock.settle(Promise.all(tagged));
+    expect(results).toEqual(results.map((_, at) => Array(2_000).fill({ of: `${at}` })));
   });
 
   it("gives each call its own arguments, also if the calls wait for an actor of a pool", async () => {

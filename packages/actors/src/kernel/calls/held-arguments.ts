@@ -1,0 +1,57 @@
+/** The arguments of calls that wait. They are copies, because the caller may go on to use its objects. */
+import type { CallOptions } from "../definition/reference.js";
+import type { WireContext } from "../definition/wire-types.js";
+import { CALL_BYTES, CALL_OBJECT_BYTES } from "../values/check-size.js";
+import { snapshot } from "../values/snapshot.js";
+import { packValue, unpackValue } from "../values/value-codec.js";
+import { objectsIn } from "../values/whole-size.js";
+
+/**
+ * A loop that passes one large value to many actors would fill the heap with copies before the first method runs. So
+ * arguments with at least this many objects wait encoded.
+ */
+const MANY_OBJECTS = 256;
+
+/** Arguments that are decoded when they are needed. */
+export class PackedArguments {
+  /** What the call counts while it waits, in bytes. */
+  readonly heldBytes: number;
+  readonly #wire: WireContext;
+  readonly #packed: Uint8Array;
+
+  constructor(wire: WireContext, args: readonly unknown[]) {
+    this.#wire = wire;
+    this.#packed = packValue(wire, args);
+    const { length } = this.#packed;
+    this.heldBytes = CALL_BYTES + Math.max(length, CALL_OBJECT_BYTES * objectsIn(args, length));
+  }
+
+  unpack(): readonly unknown[] {
+    return unpackValue(this.#wire, this.#packed, Number.POSITIVE_INFINITY) as readonly unknown[];
+  }
+}
+
+export type HeldArguments = readonly unknown[] | PackedArguments;
+
+export function hasManyObjects(args: readonly unknown[]): boolean {
+  return objectsIn(args, MANY_OBJECTS) >= MANY_OBJECTS;
+}
+
+/** Copies the arguments of a call that has no actor to go to yet. */
+export function holdArguments(
+  wire: WireContext,
+  { args, options }: { readonly args: readonly unknown[]; readonly options: CallOptions | undefined },
+): HeldArguments {
+  // The hash of a call with a key must not depend on whether its arguments were encoded before.
+  if (options?.idempotencyKey !== undefined || !hasManyObjects(args)) return snapshot(args);
+  try {
+    return new PackedArguments(wire, args);
+  } catch {
+    // Sending them fails too, with an error that names the call.
+    return snapshot(args);
+  }
+}
+
+export function unpacked(args: HeldArguments): readonly unknown[] {
+  return args instanceof PackedArguments ? args.unpack() : args;
+}
