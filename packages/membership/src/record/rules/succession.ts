@@ -66,6 +66,11 @@ export class Succession {
    * leaves the lease to that cluster for a while.
    */
   #refutedAt: number | undefined;
+  /**
+   * Since when this node has seen the accusation of a new process in the record. Only that accusation keeps members from
+   * renewing their permission to run, so an earlier one by a member must not shorten the wait for their promise.
+   */
+  #challengedAt = Infinity;
   #dueAt = Infinity;
 
   constructor(context: SuccessionContext) {
@@ -80,6 +85,7 @@ export class Succession {
   note(record: ClusterRecord | undefined, now: number): void {
     const hasChanged = this.#revision !== undefined && this.#revision !== record?.revision;
     this.#revision = record?.revision;
+    this.#challengedAt = isBySuccessor(record?.accusation) ? Math.min(this.#challengedAt, now) : Infinity;
     if (!hasChanged || record === undefined || isBySuccessor(record.accusation)) return;
     this.hasSeenLastLeave = record.arbiter === "record" && record.members.length === 0;
     if (this.hasSeenLastLeave) {
@@ -97,7 +103,7 @@ export class Succession {
     this.#revision = this.#outsideSince = this.#refutedAt = undefined;
     this.#aliveAt = -Infinity;
     this.#hasAccusedWithLease = this.hasSeenLastLeave = false;
-    this.#dueAt = Infinity;
+    this.#dueAt = this.#challengedAt = Infinity;
   }
 
   /**
@@ -215,7 +221,9 @@ export class Succession {
   ): number {
     const { accusations, health, view } = this.#context;
     const open = all.filter((each) => !hasEnded(each));
-    const accusedAt = Math.max(...open.map(({ member }) => accusations.readableAt(member.id)));
+    const accusedAt = Math.max(
+      ...open.map(({ member }) => Math.max(accusations.readableAt(member.id), this.#challengedAt)),
+    );
     const isFree = isLeaseFree && promise.endsWithLease && (record.accusation?.objectors.length ?? 0) === 0;
     const stoppedAt = isFree
       ? replaceableAt(accusedAt, promise.withinMs, view.formation.lease.ttlMs)
