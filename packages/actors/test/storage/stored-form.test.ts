@@ -81,7 +81,6 @@ describe("a stored value", () => {
 
   it.each([
     ["an object of a class", () => new Point()],
-    ["an object with toJSON", () => new URL("https://example.com/a")],
     ["an object without a prototype", () => Object.assign(Object.create(null), { a: 1 })],
     ["a view of a part of a buffer", () => Uint16Array.of(1, 2, 3).subarray(1)],
     ["objects of another realm", () => runInNewContext("[{ a: new Date(5) }, new Map([[1, new Set([2])]]), /a/g]")],
@@ -96,6 +95,14 @@ describe("a stored value", () => {
     expect(stored instanceof Error ? String(stored) : stored).toStrictEqual(
       sent instanceof Error ? String(sent) : sent,
     );
+  });
+
+  it("is refused like the result of a call if it would come back as what its toJSON returns", async () => {
+    await using world = newWorld();
+    const box = (await world.add()).boxes.get("a");
+    const url = new URL("https://example.com/a");
+    expect(await world.run(box, () => url)).toBe("NOT_SENDABLE");
+    expect(await world.run(box, (storage) => storage.set("value", url))).toBe("NOT_SENDABLE");
   });
 
   it("is a copy: changing what was set or got changes nothing", async () => {

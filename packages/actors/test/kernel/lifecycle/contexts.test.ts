@@ -90,7 +90,11 @@ it.each([true, false])("an entity with store: %s runs no hook as the user of oth
     }
   }
   const { system } = await world.add();
-  const host = () => entities(system).host("cart", { actor: Cart, ...(store && { store: world.storeOf(system) }) });
+  const host = () =>
+    entities(system).host("cart", {
+      actor: Cart,
+      ...(store && { store: world.storeOf(system), handsOverCache: true }),
+    });
   const carts = user.run("ada", host);
   const visit = async () => {
     await Promise.all(Array.from({ length: 50 }, (_, key) => carts.get(`${key}`).add()));
