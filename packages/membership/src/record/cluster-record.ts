@@ -168,6 +168,17 @@ export function isBySuccessor(accusation: Accusation | undefined): boolean {
   return accusation?.size === 0;
 }
 
+/**
+ * Whether a new process may count its wait for a node from this record, so that a read of it renews no permission to run.
+ */
+export function isChallenged(record: ClusterRecord | undefined, nodeId: string): boolean {
+  if (record?.accusation === undefined) return false;
+  // Only for nodes of 3a93563f: such a process also counts from the accusation by a member that has ended. If that
+  // names most members, they go on without a confirmation, so only their permission stops them.
+  const namesMost = 2 * Object.keys(record.accusation.accused).length > record.members.length;
+  return isBySuccessor(record.accusation) || (namesMost && isAccused(record, nodeId));
+}
+
 /** Returns the next revision of the record, with these changes. */
 export function revised(record: ClusterRecord, changes: Partial<ClusterRecord>): ClusterRecord {
   return { ...record, revision: record.revision + 1, ...changes };
