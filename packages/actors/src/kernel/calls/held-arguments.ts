@@ -1,9 +1,10 @@
 /** The arguments of calls that wait. They are copies, because the caller may go on to use its objects. */
 import type { CallOptions } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
+import { notBegun } from "../errors/actor-error.js";
 import { CALL_BYTES, CALL_OBJECT_BYTES } from "../values/check-size.js";
 import { snapshot } from "../values/snapshot.js";
-import { packValue, unpackValue } from "../values/value-codec.js";
+import { notSendable, packValue, unpackValue } from "../values/value-codec.js";
 import { objectsIn } from "../values/whole-size.js";
 
 /**
@@ -26,8 +27,13 @@ export class PackedArguments {
     this.heldBytes = CALL_BYTES + Math.max(length, CALL_OBJECT_BYTES * objectsIn(args, length));
   }
 
+  /** @throws ActorError `NOT_SENDABLE` if a registered type refuses to decode its value */
   unpack(): readonly unknown[] {
-    return unpackValue(this.#wire, this.#packed, Number.POSITIVE_INFINITY) as readonly unknown[];
+    try {
+      return unpackValue(this.#wire, this.#packed, Number.POSITIVE_INFINITY) as readonly unknown[];
+    } catch (cause) {
+      throw notBegun(notSendable(cause));
+    }
   }
 }
 
@@ -40,7 +46,8 @@ export function hasManyObjects(args: readonly unknown[]): boolean {
 /** Copies the arguments of a call that has no actor to go to yet. */
 export function holdArguments(
   wire: WireContext,
-  { args, options }: { readonly args: readonly unknown[]; readonly options: CallOptions | undefined },
+  args: readonly unknown[],
+  options: CallOptions | undefined,
 ): HeldArguments {
   // The hash of a call with a key must not depend on whether its arguments were encoded before.
   if (options?.idempotencyKey !== undefined || !hasManyObjects(args)) return snapshot(args);

@@ -1,3 +1,4 @@
+import type { ClusterSettings } from "@rollcall/cluster";
 import { DistributedActor, receptionKey, wireType, withOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
@@ -158,6 +159,18 @@ describe("a caller that uses one object for several calls", () => {
     entities(system).host("post", Post);
     const results = await world.clock.settle(Promise.all(tagged));
     expect(results).toEqual(results.map((_, at) => Array(2_000).fill({ of: `${at}` })));
+  });
+
+  it("fails only the call whose large arguments cannot be decoded after a wait", async () => {
+    const decode = () => expect.unreachable("bad cents");
+    const configure = ({ actors }: ClusterSettings) => void Object.assign(actors, { types: [{ ...MONEY, decode }] });
+    await using world = new StoredWorld({}, { configure });
+    const { system } = await world.add();
+    const post = entities(system).proxy("post", Post).get("a");
+    const rows = [...Array.from({ length: 300 }, () => ({})), new Money([])];
+    const outcomes = Promise.allSettled([post.keysOf(rows), post.keysOf({ a: 1 })]);
+    entities(system).host("post", Post);
+    expect(await world.clock.settle(outcomes)).toMatchObject([{ reason: { code: "NOT_SENDABLE" } }, { value: 1 }]);
   });
 
   it("gives each call its own arguments, also if the calls wait for an actor of a pool", async () => {
