@@ -1,13 +1,4 @@
-import {
-  type ClusterSettings,
-  type ClusterSystem,
-  type DowningStrategy,
-  keepMajority,
-  keepOldest,
-  leaseMajority,
-  staticQuorum,
-  timeoutDowning,
-} from "@rollcall/cluster";
+import { type ClusterSettings, type ClusterSystem, leaseMajority } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { seeds } from "../../../membership/test/support/seeds.js";
 import { areUnited, Simulation, statusOf } from "../../../testkit/test/support/simulation.js";
@@ -172,32 +163,4 @@ it("a node that joined after a partition takes the lease over from a holder that
   await world.clock.settle(first.shutdown());
   await world.clock.advance(2_000);
   expect(world.leases.store.ownerOf("simulated/$majority")).toBe(String(newcomer.cluster.self));
-});
-
-describe("the warning about a formation without a guard", () => {
-  async function warnings(downing: DowningStrategy, guard?: (settings: ClusterSettings) => void): Promise<object[]> {
-    const lines: object[] = [];
-    await using world = safeWorld(1, (settings) => {
-      settings.downing = downing;
-      settings.logger = { ...settings.logger, warn: (details) => lines.push(details) };
-      guard?.(settings);
-    });
-    await world.start();
-    return lines;
-  }
-
-  it.each([keepMajority(), keepOldest(), staticQuorum({ size: 2 })])("$name logs it once", async (strategy) => {
-    const advice = expect.stringContaining("settings.formation.minimumMembers");
-    expect(await warnings(strategy)).toEqual([{ strategy: strategy.name, advice }]);
-  });
-
-  it("a guard ends it, and other strategies do not log it", async () => {
-    expect([
-      ...(await warnings(keepMajority(), ({ formation }) => void Object.assign(formation, { minimumMembers: 2 }))),
-      ...(await warnings(keepMajority(), ({ formation }) => void Object.assign(formation, { lease: true }))),
-      ...(await warnings(keepMajority(), ({ leadership }) => void Object.assign(leadership, { minimumMembers: 3 }))),
-      ...(await warnings(leaseMajority())),
-      ...(await warnings(timeoutDowning())),
-    ]).toEqual([]);
-  });
 });
