@@ -10,6 +10,10 @@ const SHUTDOWN_MS = 10_000;
 const WORK_SHARE = 0.9;
 /** The most time that a node keeps for the steps after its handover. */
 const FAREWELL_MS = 500;
+/** The default timeout of a call. */
+const CALL_MS = 5_000;
+
+const shardOfRoom = (key: string) => shardOf(nameOf("room", key));
 
 /** What an instance of a room notes about itself. */
 export interface RoomInstance {
@@ -39,6 +43,8 @@ export class Audit {
   /** The highest count that each account has confirmed. */
   readonly #confirmed = new Map<string, number>();
   readonly #leaves = new Map<Host, Leave>();
+  /** By shard: until when one of its rooms has hung, because it waited for a call back. */
+  readonly #hungUntil = new Map<number, number>();
   readonly #failures: { readonly call: Call; readonly message: string }[] = [];
 
   constructor(world: MisbehavingWorld) {
@@ -80,8 +86,11 @@ export class Audit {
     const keys = chainOf(call).map(({ key, type }) => `${type} ${key}`);
     const failure = `A call to ${keys.join(", then ")} failed at ${Math.round(this.now)} ms. ${message}`;
     this.#world.tell(failure);
-    if (!(message.includes("did not respond") && this.#callsBackToLeavingNode(call)))
-      this.#failures.push({ call, message: failure });
+    const isTimeout = message.includes("did not respond");
+    const hasWaitedBehind = ({ key, type }: Call) =>
+      type === "room" && this.now < (this.#hungUntil.get(shardOfRoom(key)) ?? -Infinity) + CALL_MS;
+    if (isTimeout && this.#callsBackToLeavingNode(call)) this.#hungUntil.set(shardOfRoom(call.key), this.now);
+    else if (!(isTimeout && chainOf(call).some(hasWaitedBehind))) this.#failures.push({ call, message: failure });
   }
 
   /** @param withinMs infinite for `system.shutdown()` */
@@ -100,7 +109,6 @@ export class Audit {
 
   /** Call it after the {@link probes}, when all losses are known. A hanging key has lost its state by then. */
   checkAtEnd(): void {
-    const shardOfRoom = (key: string) => shardOf(nameOf("room", key));
     const stuckShards = new Set<number>();
     for (const [{ name }, { counted, lostKeys }] of this.#leaves) {
       for (const key of lostKeys) stuckShards.add(shardOfRoom(key));
