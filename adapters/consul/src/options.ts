@@ -18,10 +18,10 @@ import {
   type TlsOptions,
   tlsRule,
 } from "@rollcall/core/adapter";
-import { warnOfIgnoredScope } from "./client-scope.js";
+import { refuseIgnoredScope } from "./client-scope.js";
 import { type Environment, readEnvironment, type SettingNames, settingNames } from "./environment.js";
 import { Servers, urlsIn, type WithServers } from "./servers.js";
-import { URL_RULE, warnOfQueries, warnOfVariablesBesideUrl } from "./url-parts.js";
+import { checkQueries, URL_RULE, warnOfVariablesBesideUrl } from "./url-parts.js";
 
 /** What is used of a client of the package `consul`. */
 export interface ConsulClient {
@@ -281,7 +281,7 @@ export function checkOptions(options: WithServers<ConsulDiscoveryOptions>): Chec
   const isWhole =
     client === undefined || ((register === "agent" || client._put) && (checked.peer === undefined || client._get));
   requireOption(OWNER, "client", Boolean(isWhole), "a client of the package consul");
-  if (register !== "agent" || checked.peer !== undefined) warnOfIgnoredScope(OWNER, client, checked.partition);
+  if (register !== "agent" || checked.peer !== undefined) refuseIgnoredScope(OWNER, client, checked.partition);
   requireOption(OWNER, "check", register === "agent" || check === "ttl", '"ttl" with register: "catalog"');
   const isOften = check === "tcp" || checkIntervalMs < ttlMs / 2;
   requireOption(OWNER, "checkIntervalMs", isOften, `less than half of ttlMs, which is ${ttlMs}`);
@@ -315,7 +315,7 @@ export function checkLeaseOptions(
   const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);
   requireOption(owner, "client", Boolean(isWhole), "a client of the package consul");
-  warnOfIgnoredScope(owner, checked.client, checked.partition);
+  refuseIgnoredScope(owner, checked.client, checked.partition);
   return { ...CONSUL_DEFAULTS, ...checked };
 }
 
@@ -340,7 +340,7 @@ function checkConnection<Options extends ConnectionOptions, Defaults extends Par
     const isPair = (tls.cert === undefined) === (tls.key === undefined);
     requireOption(owner, "tls", isPair, "given both cert and key, or neither");
   }
-  warnOfQueries(servers.urls);
+  checkQueries(servers.urls);
   if (options?.url !== undefined) warnOfVariablesBesideUrl(servers.urls, options);
   const { auth } = environment;
   const names = settingNames(options, environment);

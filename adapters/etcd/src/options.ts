@@ -24,7 +24,7 @@ import type { Etcd3Client, Etcd3LeaseClient } from "./api/client.js";
 import type { EtcdUser } from "./api/etcd-api.js";
 import { Logins } from "./api/logins.js";
 import { namespaceOf } from "./namespace.js";
-import { originsOf, URL_RULE, warnOfVariables } from "./url-parts.js";
+import { checkVariables, originsOf, URL_RULE } from "./url-parts.js";
 
 /** TLS to the servers. Certificates and keys are PEM, as strings or bytes. */
 export interface EtcdTls extends TlsOptions {}
@@ -219,7 +219,7 @@ function checkTogether(
   if (typeof auth === "object") checkOptionNames(`${owner}: auth`, auth, ["username", "password"]);
   if (typeof tls === "object") checkTlsNames(`${owner}: tls`, tls);
   const isDefault = (options.url ?? srv) === undefined;
-  if (client === undefined) warnOfVariables({ auth, isDefault, origins, tls });
+  if (client === undefined) checkVariables({ auth, isDefault, origins, tls });
   const namespace = namespaceOf(owner, client, rest.useNamespace);
   return {
     ...rest,

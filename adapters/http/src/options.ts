@@ -10,11 +10,11 @@ import {
 import {
   ADAPTER_RULES,
   type AdapterOptions,
+  checkUnusedParts,
   connectionStringRule,
   millisecondsRule,
   type TlsOptions,
   tlsRule,
-  warnOfUnusedParts,
 } from "@rollcall/core/adapter";
 
 /** Names and values of request headers. */
@@ -87,7 +87,7 @@ export function readHttpOptions(given: HttpDiscoveryOptions): CompleteOptions {
   if (typeof options.tls === "object") checkTlsNames("httpDiscovery: tls", options.tls);
   if (url.hash !== "") {
     const advice = "Only discoveryFromUrl reads options there. Pass them as options, or write %23 for the character";
-    warnOfUnusedParts("http", [{ part: "the text after the # in the URL", topic: "other", advice }]);
+    checkUnusedParts("http", [{ part: "the text after the # in the URL", topic: "other", advice }]);
   }
   return { ...options, url } as CompleteOptions;
 }

@@ -1,5 +1,5 @@
 import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
-import { endpointsOf, serversOf, warnOfUnusedParts, withParts, withServers } from "@rollcall/core/adapter";
+import { checkUnusedParts, endpointsOf, serversOf, withParts, withServers } from "@rollcall/core/adapter";
 import { createDiscovery } from "./discovery.js";
 import { NATS_DEFAULTS } from "./setup/options.js";
 
@@ -13,22 +13,22 @@ function optionsOf(url: AdapterUrl): AdapterUrl["options"] & { service: string }
   // The parts of the path before the service belong to the URL of the WebSocket.
   const parts = path.split("/").filter((part) => part !== "");
   const service = String(options.service ?? parts.pop() ?? "");
-  if (url.servers.length === 0) warnOfWebSocketParts(scheme, parts, options);
+  if (url.servers.length === 0) checkWebSocketParts(scheme, parts, options);
   const servers = url.servers.map((server) => [`${scheme}://${server}`, ...parts].join("/"));
   return { service, ...withServers(servers, options) };
 }
 
 /** The scheme and the path of a WebSocket URL apply only to the servers that stand between them. */
-function warnOfWebSocketParts(scheme: string, path: readonly string[], options: AdapterUrl["options"]): void {
+function checkWebSocketParts(scheme: string, path: readonly string[], options: AdapterUrl["options"]): void {
   const servers = [options.url ?? NATS_DEFAULTS.url].flat().map(String);
   const advice = `Write the server after ${scheme}://`;
   if (!servers.every((server) => server.toLowerCase().startsWith(`${scheme}:`))) {
     const part = `the scheme ${scheme} of a URL without a server`;
     const instead = { does: "connects as the option url or its default says", advice };
     const topic = scheme === "wss" ? "tls" : "other";
-    warnOfUnusedParts("nats", [{ part, topic }], { [topic]: instead });
+    checkUnusedParts("nats", [{ part, topic }], { [topic]: instead });
   }
-  if (path.length > 0) warnOfUnusedParts("nats", [{ part: "the path before the service", topic: "other", advice }]);
+  if (path.length > 0) checkUnusedParts("nats", [{ part: "the path before the service", topic: "other", advice }]);
 }
 
 /** Reads `nats:` URLs, for `discoveryFromUrl` and the command line. */

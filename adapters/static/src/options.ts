@@ -8,7 +8,7 @@ import {
   readOptions,
   requireOption,
 } from "@rollcall/core";
-import { isVisibleText, strayCharactersOf, warnOfUnusedParts, warnOfUrl } from "@rollcall/core/adapter";
+import { checkUnusedParts, invalidUrl, isVisibleText, strayCharactersOf } from "@rollcall/core/adapter";
 
 /** Options for a list of nodes in the program. */
 export interface StaticListOptions {
@@ -82,7 +82,7 @@ export function checkListOptions(options: StaticListOptions): void {
   const { defaultPort } = options;
   requireOption(OWNER, "defaultPort", defaultPort === undefined || isPort(defaultPort), RULES.defaultPort.what);
   const sources = ["file", "env"].filter((name) => Object(options)[name] !== undefined);
-  warnOfUnusedParts(
+  checkUnusedParts(
     "static",
     sources.map((name) => ({ part: `the option ${name} beside a list`, topic: "place" })),
     {
@@ -107,6 +107,6 @@ export function checkSourceOptions(options: Partial<StaticFileOptions & StaticEn
   const stray = file?.includes("*") ? strayCharactersOf(file) : undefined;
   if (stray !== undefined) {
     const fault = `static: the pattern in the option file has ${stray} around it`;
-    warnOfUrl(`${fault}, so this node reads only files with such names. Remove the ${stray}.`, "place");
+    throw invalidUrl(`${fault}, so this node would read only files with such names. Remove the ${stray}.`);
   }
 }

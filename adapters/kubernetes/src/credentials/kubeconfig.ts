@@ -6,7 +6,7 @@ import type { Connection } from "./connection.js";
 import type { CredentialFiles, FileUse } from "./credential-files.js";
 import type { ExecCredentials, ExecStatus } from "./exec-credentials.js";
 import { type Cluster, type Context, type KubeconfigFile, readKubeconfigs, type User } from "./kubeconfig-files.js";
-import { warnOfUncheckedCa } from "./unused-settings.js";
+import { refuseUncheckedCa } from "./unused-settings.js";
 
 type Fail = (what: string) => never;
 
@@ -60,7 +60,7 @@ export async function kubeconfig(
     return file ? files.read(resolve(folder as string, file), named(field, file)) : undefined;
   };
   const ca = await pem("certificate-authority", cluster);
-  if (ca && insecure) warnOfUncheckedCa();
+  if (ca && insecure) refuseUncheckedCa();
   const token = await tokenOf(user, files, fail, named);
   const hasOwn = token || user["client-certificate"] || user["client-certificate-data"];
   if (!hasOwn && user["auth-provider"]) {

@@ -14,7 +14,7 @@ import type { NatsClient } from "../bus/bus.js";
 import { isWebSocket } from "../bus/open-client.js";
 import { isTls, type NatsTls, TLS_TEXTS } from "../bus/tls.js";
 import { isSubjectPart, MAX_TTL_MS } from "../wire/messages.js";
-import { warnOfVariables } from "./unused-variables.js";
+import { checkVariables } from "./unused-variables.js";
 
 /** Options of {@link natsDiscovery}. Durations are milliseconds. */
 export interface NatsDiscoveryOptions extends AdapterOptions {
@@ -136,7 +136,7 @@ export function checkOptions(options: NatsDiscoveryOptions): CheckedOptions {
   const isLeftOut = overWebSocket.length === 0 || options.tls === undefined;
   requireOption(OWNER, "tls", isLeftOut, "left out with ws:// and wss://, which use the CAs of Node.js");
   const isDefault = options.url === undefined;
-  if (checked.client === undefined) warnOfVariables({ auth: checked.auth, isDefault, servers, tls: checked.tls });
+  if (checked.client === undefined) checkVariables({ auth: checked.auth, isDefault, servers, tls: checked.tls });
   return { ...checked, servers };
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import type { AdapterUrl } from "@rollcall/core";
-import { unusedPartsOf, unusedVariables, warnOfUnusedParts, warnOfUrl } from "@rollcall/core/adapter";
+import { checkUnusedParts, invalidUrl, unusedPartsOf, unusedVariables } from "@rollcall/core/adapter";
 
 /** The server of a URL that names none. */
 export const DEFAULT_SERVER = "127.0.0.1:5432";
@@ -13,21 +13,21 @@ export const namesServer = ({ options, servers }: AdapterUrl): boolean =>
   servers.length > 0 || (options.host ?? options.url) !== undefined || Boolean(process.env.PGHOST);
 
 /** Warns of the parts that are lost when a URL becomes options. The adapter checks the rest, as its option `url`. */
-export function warnOfLostParts({ options, query = "" }: AdapterUrl): void {
+export function checkLostParts({ options, query = "" }: AdapterUrl): void {
   const names = query.split("&").filter((pair) => NAME_OPTION.test(pair));
-  warnOfUnusedParts("postgres", unusedPartsOf(`?${names.join("&")}`, { isUsed: () => true }));
+  checkUnusedParts("postgres", unusedPartsOf(`?${names.join("&")}`, { isUsed: () => true }));
   if (typeof options.service !== "string" || !isServiceOfLibpq(options.service)) return;
   const what = "the parameter service in the URL names the service of Rollcall, so this node does not use";
   const advice =
     "To keep the present data, write /DATABASE/SERVICE instead. Write the server and the database in the URL";
-  warnOfUrl(`postgres: ${what} the entry with that name in the service file of libpq. ${advice}.`, "place");
+  throw invalidUrl(`postgres: ${what} the entry with that name in the service file of libpq. ${advice}.`);
 }
 
 /** Call it for a URL that gets {@link DEFAULT_SERVER}, whose port takes precedence over `PGPORT`. */
-export function warnOfLostPort(url: AdapterUrl): void {
+export function refuseLostPort(url: AdapterUrl): void {
   if (namesServer(url) || url.options.port !== undefined || process.env.PGPORT === "5432") return;
   const advice = `To keep the present data, write ${DEFAULT_SERVER} in the URL. To use the variable, set PGHOST too`;
-  warnOfUnusedParts("postgres", unusedVariables({ PGPORT: "place" }), {
+  checkUnusedParts("postgres", unusedVariables({ PGPORT: "place" }), {
     place: { does: `connects to ${DEFAULT_SERVER}`, advice },
   });
 }

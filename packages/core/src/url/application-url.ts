@@ -1,10 +1,10 @@
 import type { DiscoveryError } from "../contract/discovery-error.js";
 import { nearestNames } from "../text/nearest-names.js";
 import type { AdapterUrl } from "./adapter-description.js";
+import { checkUnusedParts } from "./check-parts.js";
 import { withParts } from "./servers.js";
 import { swallowedOptionsOf } from "./unused-parts.js";
 import { decode, invalidUrl } from "./url-text.js";
-import { warnOfUnusedParts } from "./url-warnings.js";
 
 /** Options that all adapters with a database have. */
 const COMMON = ["service", "url", "tls", "ttlMs", "timeoutMs"];
@@ -51,7 +51,7 @@ export function applicationUrl(
   if (given.url !== undefined && (authority !== "" || database !== "" || hasParameters)) {
     throw invalidUrl(`${scheme}: with the option url, write the server, the database and their parameters only there`);
   }
-  warnOfUnusedParts(scheme, swallowedOptionsOf(query.split("&").filter((pair) => !parameters.includes(pair))));
+  checkUnusedParts(scheme, swallowedOptionsOf(query.split("&").filter((pair) => !parameters.includes(pair))));
   return {
     service,
     database,

@@ -2,10 +2,10 @@
 import { hasUnencodedPassword } from "../text/url-secrets.js";
 import type { AdapterDescription, AdapterUrl } from "./adapter-description.js";
 import { checkServers, pathBetweenServers, readAuthority, withoutRepeatedScheme } from "./authority.js";
+import { checkUnusedParts } from "./check-parts.js";
 import { readParameters } from "./parameters.js";
 import { swallowedOptionsOf } from "./unused-parts.js";
 import { decode, invalidUrl, listOf } from "./url-text.js";
-import { warnOfUnusedParts } from "./url-warnings.js";
 
 const PARTS = /^(?:\/\/([^/?]*)\/?)?([^?]*)(?:\?(.*))?$/s;
 const WORDS = /^(?:\/\/)?((?:"[^"]*"|'[^']*'|[^?])*)\??(.*)$/s;
@@ -47,7 +47,7 @@ export function parseUrl(written: string, description: Partial<AdapterDescriptio
   }
   // Most parameters in the URL of a database are not options. `applicationUrl` checks those that are.
   if (description.store === undefined || syntax === "file")
-    warnOfUnusedParts(scheme, swallowedOptionsOf(query.split("&")));
+    checkUnusedParts(scheme, swallowedOptionsOf(query.split("&")));
   return { scheme, ...parts, options, ...(query && syntax !== "http" && { query }) };
 }
 

@@ -1,10 +1,10 @@
 import { readOptions } from "@rollcall/core";
 import {
   applicationUrl,
+  checkUnusedParts,
   connectionStringRule,
   unusedPartsOf,
   unusedVariables,
-  warnOfUnusedParts,
 } from "@rollcall/core/adapter";
 import { parseUrl } from "@rollcall/core/internal";
 import fc from "fast-check";
@@ -27,7 +27,7 @@ function acme(url: string): void {
   const causeOf = (text: string) => (/@[^/]*\/?$/.test(text) ? "It names no database" : undefined);
   readOptions("acme", { url }, { url: connectionStringRule("acme://user@host/database", holds, causeOf) }, {});
   const parts = [...unusedPartsOf(url, READING), ...unusedVariables({ ACME_SSL: "tls" })];
-  warnOfUnusedParts("acme", parts, INSTEAD);
+  checkUnusedParts("acme", parts, INSTEAD);
 }
 
 testUrlForms("an adapter", acme, [

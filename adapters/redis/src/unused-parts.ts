@@ -1,4 +1,4 @@
-import { emitWarning, unusedPartsOf, warnOfUnusedParts } from "@rollcall/core/adapter";
+import { checkUnusedParts, unusedPartsOf } from "@rollcall/core/adapter";
 import type { RedisUrl } from "./url.js";
 
 /** These tune the application's own client. Core knows those for timeouts, retries and pools. */
@@ -12,22 +12,19 @@ interface Prefixes {
 }
 
 /** Warns of the parameters that other clients read. The adapter cannot follow them, because running nodes rely on where their keys are. */
-export function warnOfUrlParts(text: string, { database, isSecure, user }: RedisUrl, prefixes: Prefixes): void {
+export function checkUrlParts(text: string, { database, isSecure, user }: RedisUrl, prefixes: Prefixes): void {
   const { keyPrefix = "", prefix } = prefixes;
   const isUsed = (name: string, value: string) => {
-    // This parameter has a warning with its own code.
-    if (name === "db") return true;
-    if (name === "database") return value === String(database);
-    if (name === "tls" || name === "ssl") return value.toLowerCase() === String(isSecure);
-    if (name === "ssl_cert_reqs") return isSecure && /^(cert_)?required$/i.test(value);
+    if (name === "db" || name === "database") return value === String(database);
+    if (name === "tls" || name === "ssl") return (isSecure ? /^(true|1)$/i : /^(false|0)$/i).test(value);
+    if (name === "ssl_cert_reqs") return (isSecure ? /^(cert_)?required$/i : /^(cert_)?none$/i).test(value);
     if (name === "username" || name === "password") return value === user?.[name];
-    return (
-      (name === "prefix" && value === prefix) || (/^(key_?prefix|prefix|namespace)$/i.test(name) && value === keyPrefix)
-    );
+    // With the option, the program has chosen, and the parameter is for its own client.
+    const isChosen = prefixes.keyPrefix !== undefined || value === keyPrefix;
+    return (name === "prefix" && value === prefix) || (/^(key_?prefix|prefix|namespace)$/i.test(name) && isChosen);
   };
-  warnOfIgnoredDatabase(text, database);
   const parts = unusedPartsOf(text, { isUsed, tuning: TUNING });
-  warnOfUnusedParts("redis", parts, {
+  checkUnusedParts("redis", parts, {
     place: {
       does: `uses the keys that begin with ${keyPrefix}{${prefix}: in the database ${database}`,
       advice:
@@ -37,20 +34,8 @@ export function warnOfUrlParts(text: string, { database, isSecure, user }: Redis
       ? {
           does: "uses TLS as the option tls says, and by default verifies the server",
           advice: "Remove it, or set that option",
+          isSafe: true,
         }
       : { does: "connects without TLS, and sends any password in plain text", advice: "Write rediss:// for TLS" },
   });
-}
-
-function warnOfIgnoredDatabase(text: string, database: number): void {
-  // A further parameter inside the value has its own warning.
-  const wanted = URL.parse(text)
-    ?.searchParams.get("db")
-    ?.replace(/[?;].*/s, "");
-  if (!wanted || Number(wanted) === database) return;
-  emitWarning(
-    `redisDiscovery: the parameter db in the option url is ignored, so this node uses the database ${database}. To use ` +
-      "another one, stop all nodes, and write it into the path, as in redis://host:6379/1.",
-    { code: "ROLLCALL_REDIS_IGNORES_DB" },
-  );
 }

@@ -1,4 +1,4 @@
-import { type UnusedPart, unusedPartsOf, warnOfUnusedParts } from "@rollcall/core/adapter";
+import { checkUnusedParts, type UnusedPart, unusedPartsOf } from "@rollcall/core/adapter";
 import { databaseOf, type MongodbUrl } from "./url.js";
 
 /** The driver accepts these parameters, and ignores them while TLS is off. */
@@ -27,7 +27,7 @@ interface Overrides {
 }
 
 /** Warns of the parts of a URL that the driver accepts and does not use. The driver refuses unknown parameters itself. */
-export function warnOfUrlParts(url: MongodbUrl, options: Overrides): void {
+export function checkUrlParts(url: MongodbUrl, options: Overrides): void {
   const query = new URLSearchParams(/^[^?#]*\?([^#]*)/.exec(url.rest)?.[1]);
   const parameters = new Map(Array.from(query, ([name, value]) => [name.toLowerCase(), value]));
   const asked = parameters.get("tls") ?? parameters.get("ssl");
@@ -41,12 +41,17 @@ export function warnOfUrlParts(url: MongodbUrl, options: Overrides): void {
   const isExplained = isSecure || parts.some(({ topic }) => topic === "tls");
   const idle = isExplained ? undefined : NEED_TLS.find((name) => parameters.has(name.toLowerCase()));
   const ofTls: UnusedPart[] = idle ? [{ part: `the parameter ${idle} in the URL`, topic: "tls" }] : [];
-  warnOfUnusedParts("mongodb", [...parts, ...ofTls], {
+  checkUnusedParts("mongodb", [...parts, ...ofTls], {
     place: {
       // Any other name can contain a parameter.
       does: /^[\w-]+$/.test(database) ? `uses the database ${database}` : "uses the database that the URL names first",
       advice: "To keep the present data, set the option database to that name",
     },
-    tls: { does: isSecure ? "uses TLS without that part" : "connects without TLS", advice: "Write tls=true" },
+    tls: {
+      does: isSecure ? "uses TLS without that part" : "connects without TLS",
+      advice: "Write tls=true",
+      // A template can turn TLS off and keep its files, and a parameter that skips a check asks for no protection.
+      isSafe: isSecure || (idle !== undefined && (asked === "false" || /Invalid|Insecure/.test(idle))),
+    },
   });
 }

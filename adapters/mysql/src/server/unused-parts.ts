@@ -1,5 +1,5 @@
 import { formatEndpoint } from "@rollcall/core";
-import { type UnusedPart, unusedPartsOf, warnOfUnusedParts, warnOfUrl } from "@rollcall/core/adapter";
+import { checkUnusedParts, type UnusedPart, unusedPartsOf } from "@rollcall/core/adapter";
 import type { Destination } from "./url.js";
 
 /** Completes "so this node …". */
@@ -15,7 +15,7 @@ const PROTECTION: Readonly<Record<Destination["mode"], string>> = {
 const COMPOUND = /^(ssl|connect.?attributes|server.?public.?key)$/i;
 
 /** Warns of the parts of an accepted URL that do not do what they say. */
-export function warnOfUrlParts(url: string, destination: Destination): void {
+export function checkUrlParts(url: string, destination: Destination): void {
   const { host, login, mode, port, socket } = destination;
   const database = String(login.database);
   // `readUrl` refuses unknown parameters. It accepts these, which the driver ignores in a query.
@@ -29,15 +29,14 @@ export function warnOfUrlParts(url: string, destination: Destination): void {
     ? `the database ${database} at ${socket ? "its socket" : formatEndpoint({ host, port })}`
     : "the server and the database before the parameters";
   const parts = [...unusedPartsOf(url, { isUsed, compound: COMPOUND }), ...unusedLoginOf(url, destination)];
-  warnOfUnusedParts("mysql", parts, {
+  checkUnusedParts("mysql", parts, {
     place: {
       does: `uses ${place}`,
       advice:
         "Remove it from the option url to keep the present data. Only host:port/database and socket choose the place",
     },
-    tls: { does: PROTECTION[mode], advice: "Write ssl-mode=VERIFY_IDENTITY" },
+    tls: { does: PROTECTION[mode], advice: "Write ssl-mode=VERIFY_IDENTITY", isSafe: mode === "verifyidentity" },
   });
-  warnOfMissingCa(destination);
 }
 
 function unusedLoginOf(url: string, { login, password }: Destination): UnusedPart[] {
@@ -46,14 +45,4 @@ function unusedLoginOf(url: string, { login, password }: Destination): UnusedPar
   return Object.entries({ user: login.user, password })
     .filter(([name, used]) => given.some(([written, value]) => written.toLowerCase() === name && value !== used))
     .map(([name]) => ({ part: `the parameter ${name} in the URL`, topic: "other", advice }));
-}
-
-/** A public CA signs a certificate for the owner of any domain, so its signature alone does not identify the server. */
-function warnOfMissingCa({ files, mode, profile, tls }: Destination): void {
-  if (mode !== "verifyca" || files.ca || tls.ca || profile) return;
-  warnOfUrl(
-    "mysql: the URL asks to verify only the CA, and names none, so this node accepts a certificate for any host from " +
-      "any CA that Node.js trusts. Write ssl-mode=VERIFY_IDENTITY, or name the server's CA with ssl-ca or the option tls.ca.",
-    "tls",
-  );
 }
