@@ -163,3 +163,8 @@ describe("Ctrl-C while the program awaits its cluster", () => {
     expect([exit.code, program.stderr]).toEqual([1, expect.stringContaining("the program's own error")]);
   });
 });
+
+it("exits with 1 after the whole shutdown if the program stops a node whose join it awaits", async () => {
+  const program = startProgram(fileURLToPath(new URL("programs/joining.ts", import.meta.url)), { args: ["impatient"] });
+  expect([await program.exited, program.stdout]).toEqual([{ code: 1, signal: null }, "waiting\nclosed\n"]);
+});

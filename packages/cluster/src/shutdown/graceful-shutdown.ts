@@ -46,7 +46,11 @@ export interface GracefulShutdown extends AsyncDisposable {
    * @throws ClusterError `INVALID_SETTING` if `work` is not a promise
    */
   waitUntil(work: PromiseLike<unknown>, name?: string): void;
-  /** Begins the shutdown as a signal does, unless it has begun. Returns `finished`. */
+  /**
+   * Begins the shutdown as a signal does, unless it has begun. Returns `finished`.
+   *
+   * If that ends a wait for the cluster whose error the program does not catch, the exit code is 1.
+   */
   stop(): Promise<ShutdownReport>;
 }
 
@@ -98,6 +102,7 @@ class ProcessShutdown implements GracefulShutdown {
   readonly #finished = Promise.withResolvers<ShutdownReport>();
   #system: ClusterSystem | undefined;
   #stoppedAt: number | undefined;
+  #isSignalled = false;
   /** Why the process continues after the steps: a development server starts a new node, or the option `restart` does. */
   #successor: "reload" | "restart" | undefined;
 
@@ -150,7 +155,7 @@ class ProcessShutdown implements GracefulShutdown {
   readonly stop = (): Promise<ShutdownReport> => {
     skipCurrentRequest();
     if (this.#successor === "restart") this.#successor = undefined;
-    if (this.#exits) surviveEndedWaits(() => this.#system?.stopping.logger ?? stderrLogger);
+    if (this.#exits) surviveEndedWaits(this.#waitEnded);
     this.#requested.resolve();
     this.#begin();
     return this.finished;
@@ -228,7 +233,17 @@ class ProcessShutdown implements GracefulShutdown {
     if (isWatched && this.#options.drainMs === undefined) this.#hurry.abort();
     const isRepeated = this.#stoppedAt !== undefined && performance.now() - this.#stoppedAt > ECHO_MS;
     if (isRepeated && signal === "SIGINT" && this.#exits) process.exit(INTERRUPTED);
+    this.#isSignalled = true;
     void this.stop();
+  };
+
+  readonly #waitEnded = (error: Error): void => {
+    // Without a signal, the program has given up its start, and a supervisor has to start it again.
+    if (!this.#isSignalled) process.exitCode = 1;
+    (this.#system?.stopping.logger ?? stderrLogger).warn(
+      { reason: error.message },
+      "the shutdown has ended a wait for the cluster, so the code after it does not run. If it has to, catch the error of the wait",
+    );
   };
 
   readonly #exited = (): void => {
