@@ -12,7 +12,7 @@ class Counter extends DistributedActor.with("add") {
   }
 }
 
-/** A second service is refused while the first runs, and opens the records after both have stopped. */
+/** A second service is refused the records of the first, whether or not the first runs. */
 export async function expectOneServiceAtATime(backendOf: (service: string) => Backend, option: string): Promise<void> {
   async function start(service: string, name = "bank") {
     const system = await ClusterSystem.start(name, (settings) => {
@@ -30,15 +30,12 @@ export async function expectOneServiceAtATime(backendOf: (service: string) => Ba
   {
     await using production = await start("production");
     expect(await production.add()).toBe(1);
-    await using parts = backendOf("staging").open({ system: "bank" });
-    const remainingMs = expect.toSatisfy((ms: number) => ms > 15 && ms <= 15_100);
-    expect(await parts.sharedStore?.nodes(new AbortController().signal)).toEqual([
-      { service: "production", id: production.cluster.self.id, remainingMs },
-    ]);
     await using staging = await start("staging");
     await expect(staging.add()).rejects.toThrow(`"production". Give "staging" another database or ${option}`);
     expect(await production.add()).toBe(2);
   }
-  await using renamed = await start("staging");
-  expect(await renamed.add()).toBe(3);
+  await using staging = await start("staging");
+  await expect(staging.add()).rejects.toThrow("rollcall store rename --system bank --to-service staging");
+  await using production = await start("production");
+  expect(await production.add()).toBe(3);
 }

@@ -8,7 +8,6 @@ import {
   type ServiceInstance,
 } from "@rollcall/core";
 import { millisecondsRule, removed } from "@rollcall/core/adapter";
-import type { ListedNode } from "@rollcall/core/backend";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
 import {
@@ -62,13 +61,13 @@ const IS_TOMBSTONE = { withdrawn: true, $expr: { $gt: ["$expiresAt", { $subtract
  */
 export function mongodbDiscovery(options: MongodbDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = checkOptions("mongodbDiscovery", options, RULES, MONGODB_DEFAULTS);
-  return discoveryOn(connectionOf(checked, checked.timeoutMs), checked).discovery;
+  return discoveryOn(connectionOf(checked, checked.timeoutMs), checked);
 }
 
 export function discoveryOn(
   connection: Connection,
   options: MongodbDiscoveryOptions & Record<"ttlMs" | "pollMs" | "timeoutMs", number>,
-): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
+): DefinedDiscovery & Announcer {
   const { clock, collectionPrefix, pollMs, random, service, timeoutMs, ttlMs } = options;
   const name = `mongodb(${service})`;
   const instances = new Collection(connection, {
@@ -115,7 +114,7 @@ export function discoveryOn(
     };
   }
 
-  const discovery = defineDiscovery({
+  return defineDiscovery({
     name,
     ...(clock && { clock }),
     ...(random && { random }),
@@ -138,15 +137,4 @@ export function discoveryOn(
     registration,
     dispose: () => connection.close(),
   });
-
-  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
-    const remainingMs = { $toDouble: { $subtract: ["$expiresAt", "$$NOW"] } };
-    const stages = [
-      { $match: { "metadata.system": system, ...IS_ALIVE } },
-      { $project: { _id: 0, service: "$_id.service", id: 1, remainingMs } },
-    ];
-    return (await instances.ask(signal, (requests) => requests.aggregate(stages))) as ListedNode[];
-  }
-
-  return { discovery, nodesOf };
 }

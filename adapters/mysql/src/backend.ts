@@ -41,16 +41,12 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
       const { system } = node;
       const pool = createPool();
       const named = { ...checked, node, service: checked.service ?? system };
-      const { discovery, nodesOf } = discoveryOn(pool, named, true);
+      const leaseOf = (service: string) => leaseOn(pool, { ...named, service, timeoutMs: leaseMs }, true);
       return {
-        discovery,
-        lease: leaseOn(pool, { ...named, timeoutMs: leaseMs }, true),
+        discovery: discoveryOn(pool, named, true),
+        lease: leaseOf(named.service),
         store: storeOn(pool, named, { isShared: true }),
-        sharedStore: {
-          service: named.service,
-          separatedBy: "another database or tablePrefix",
-          nodes: (signal) => nodesOf(system, signal),
-        },
+        sharedStore: { service: named.service, separatedBy: "another database or tablePrefix", leaseOf },
         dispose: () => pool.close(),
       };
     },

@@ -13,7 +13,6 @@ import {
   unreadable,
 } from "@rollcall/core";
 import { millisecondsRule, removed } from "@rollcall/core/adapter";
-import type { ListedNode } from "@rollcall/core/backend";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pool.js";
 import { requestsOn } from "./server/requests.js";
@@ -60,7 +59,7 @@ const RULES: OptionRules<MysqlDiscoveryOptions> = {
  */
 export function mysqlDiscovery(options: MysqlDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = readOptions("mysqlDiscovery", options, RULES, MYSQL_DEFAULTS);
-  return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked).discovery;
+  return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked);
 }
 
 /** Disposing the discovery closes the pool, unless it is shared. */
@@ -68,7 +67,7 @@ export function discoveryOn(
   pool: Pool,
   options: MysqlDiscoveryOptions,
   isShared = false,
-): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
+): DefinedDiscovery & Announcer {
   const checked = { ...MYSQL_DEFAULTS, ...options };
   const { clock = systemClock, pollMs, random = systemRandom, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
@@ -122,7 +121,7 @@ export function discoveryOn(
     };
   }
 
-  const discovery = defineDiscovery({
+  return defineDiscovery({
     name,
     clock,
     random,
@@ -152,23 +151,6 @@ export function discoveryOn(
     registration,
     dispose: async () => (isShared ? undefined : pool.close()),
   });
-
-  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
-    const sql = `SELECT service, id, TIMESTAMPDIFF(MICROSECOND, UTC_TIMESTAMP(6), expires_at) FROM ${table}
-      WHERE INSTR(metadata, ?) > 0 AND expires_at > UTC_TIMESTAMP(6)`;
-    const rows = await run(signal, async (session) => {
-      await session.requirePrimary();
-      // The functions for JSON would fail for all rows if one is damaged.
-      return await session.rows(sql, [`"system":${JSON.stringify(system)}`]);
-    });
-    return rows.map(([of, id, micros]) => ({
-      service: String(of),
-      id: String(id),
-      remainingMs: Number(micros) / 1000,
-    }));
-  }
-
-  return { discovery, nodesOf };
 }
 
 function instanceOf([host, port, id, metadata]: Row): InstanceLike {

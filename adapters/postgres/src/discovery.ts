@@ -1,6 +1,6 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
 import { removed } from "@rollcall/core/adapter";
-import type { BackendContext, ListedNode } from "@rollcall/core/backend";
+import type { BackendContext } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -19,7 +19,7 @@ import { statementsOn } from "./statements.js";
  * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDiscovery & Announcer {
-  return discoveryOn(options).discovery;
+  return discoveryOn(options);
 }
 
 /** @internal Its declaration would make users need the types of `pg`. */
@@ -27,7 +27,7 @@ export function discoveryOn(
   options: PostgresDiscoveryOptions,
   shared?: Connections,
   node?: BackendContext,
-): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
+): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
   const { clock, random, connectTimeoutMs, destination } = checked;
@@ -39,7 +39,7 @@ export function discoveryOn(
   const run = statementsOn(sessions, { ...checked, node });
 
   const hosts = () => destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client);
-  const discovery = defineDiscovery({
+  return defineDiscovery({
     name,
     clock,
     random,
@@ -73,20 +73,6 @@ export function discoveryOn(
       await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },
   });
-
-  async function nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> {
-    // Each statement has the service as its first parameter.
-    const text = `SELECT service, id, extract(epoch FROM expires_at - now())::text AS seconds
-      FROM ${table} WHERE $1::text IS NOT NULL AND metadata ->> 'system' = $2 AND expires_at > now()`;
-    const rows = await run(signal, text, system);
-    return rows.map((row) => ({
-      service: String(row.service),
-      id: String(row.id),
-      remainingMs: 1000 * Number(row.seconds),
-    }));
-  }
-
-  return { discovery, nodesOf };
 }
 
 /** A `Client` of `pg` has its host, and a `Pool` its options. */

@@ -46,20 +46,13 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
       const { system } = node;
       const connections = new Connections();
       const named = { ...shared, service: service ?? system };
-      const { discovery, nodesOf } = discoveryOn(named, connections, node);
+      const ofLeases = timeoutMs ? { ...shared, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : shared;
+      const leaseOf = (service: string) => leaseOn({ ...ofLeases, service }, connections, node);
       return {
-        discovery,
-        lease: leaseOn(
-          timeoutMs ? { ...named, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : named,
-          connections,
-          node,
-        ),
+        discovery: discoveryOn(named, connections, node),
+        lease: leaseOf(named.service),
         store: storeOn(shared, connections, undefined, node),
-        sharedStore: {
-          service: named.service,
-          separatedBy: "another database or schema",
-          nodes: (signal) => nodesOf(system, signal),
-        },
+        sharedStore: { service: named.service, separatedBy: "another database or schema", leaseOf },
         dispose: () => connections.end(),
       };
     },

@@ -54,7 +54,7 @@ export function readRenaming(values: OptionValues): Renaming {
     return { system, toSystem, type: undefined };
   }
   if (values.from === undefined || values.to === undefined) {
-    throw new UsageError("give --from TYPE and --to TYPE, or another name of the system with --to-system");
+    throw new UsageError("give --from TYPE and --to TYPE, --to-system NAME, or --to-service NAME");
   }
   const [from, to] = [String(values.from), String(values.to)];
   const kind = (Object.keys(KINDS) as Kind[]).find((each) => KINDS[each].test(from) && KINDS[each].test(to));

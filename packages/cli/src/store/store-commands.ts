@@ -37,6 +37,11 @@ export const STORE_OPTIONS = {
     },
     to: { type: "string", value: "TYPE", help: "The new name, of the same kind." },
     "to-system": { type: "string", value: "NAME", help: "The new system; without --from and --to, for all types." },
+    "to-service": {
+      type: "string",
+      value: "NAME",
+      help: "Give the records of the system to this service of a backend.",
+    },
     merge: { type: "boolean", help: "Continue although the new name has records with other keys." },
     types: {
       type: "string",
@@ -107,6 +112,9 @@ records, and refuses if the store has different or further ones. After an interr
     "Move the states and alarms of a type to a new name.",
     `Stop all nodes that host stored types first. The command deletes a record only when its copy is durable, and never
 overwrites a different one. After an interruption, run it again.`,
-    async (values) => (await import("./run-rename.js")).prepareRename(values),
+    async (values) =>
+      values["to-service"] === undefined
+        ? (await import("./run-rename.js")).prepareRename(values)
+        : (await import("./run-service-rename.js")).prepareServiceRename(values),
   ),
 ];

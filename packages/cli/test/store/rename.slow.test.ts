@@ -12,6 +12,24 @@ const rename = (where: string, from: string, to: string, ...more: string[]) =>
   rollcallStore("rename", where, "--system", "shop", "--from", from, "--to", to, ...more);
 const movedTo = (collection: string, rows: readonly Row[]) => sorted(rows.map((each) => ({ ...each, collection })));
 
+describe("rollcall store rename --to-service", () => {
+  const toService = (where: string, system: string, ...more: string[]) =>
+    rollcallStore("rename", where, "--system", system, "--to-service", "checkout", ...more);
+  const owner = (service: string) => row("shop/~identity service", JSON.stringify({ format: 1, service }));
+
+  it("names the new owner of the records, and changes no other record", async () => {
+    const store = await TestStore.with(...carts(2), owner("shop"));
+    expect(await toService(store.path, "shop")).toMatchObject({ code: 0 });
+    expect(await store.rows()).toEqual([...carts(2), owner("checkout")]);
+  });
+
+  it("refuses a system that the store does not have, and a second rename in the same command", async () => {
+    const store = await TestStore.with(...carts(2), owner("shop"));
+    expect(await toService(store.path, "shpo")).toMatchObject({ code: 1, err: expect.stringContaining("shop/cart") });
+    expect(await toService(store.path, "shop", "--to-system", "store")).toMatchObject({ code: 2 });
+  });
+});
+
 describe("rollcall store rename", () => {
   it("moves all records of a type and no others, and has nothing to do the second time", async () => {
     const others = [row("shop/cart2 1"), row("shop2/cart 1")];

@@ -1,10 +1,4 @@
-/** A node that the discovery of a backend lists. */
-export interface ListedNode {
-  readonly service: string;
-  readonly id: string;
-  /** Time until its registration expires, by the clock of the server. */
-  readonly remainingMs: number;
-}
+import type { Lease } from "../lease/lease.js";
 
 /** Lets a node find other services that use its store. For backends whose records do not depend on `service`. */
 export interface SharedStore {
@@ -12,6 +6,6 @@ export interface SharedStore {
   readonly service: string;
   /** The options that give a service records of its own, for messages: `another database or schema`. */
   readonly separatedBy: string;
-  /** The nodes of this system, in all services. Has a timeout. */
-  nodes(signal: AbortSignal): Promise<readonly ListedNode[]>;
+  /** The leases and values of any service in the same place. The caller disposes of them. */
+  leaseOf(service: string): Lease & AsyncDisposable;
 }

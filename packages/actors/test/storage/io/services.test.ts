@@ -1,14 +1,13 @@
-import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { defineDiscovery } from "@rollcall/core";
+import { inMemoryDiscovery } from "@rollcall/core";
 import { defineBackend } from "@rollcall/core/backend";
+import { inMemoryLease, LeaseStore } from "@rollcall/core/lease";
 import { entities, workers } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { seeds } from "../../../../membership/test/support/seeds.js";
 
-const TTL_MS = 15_000;
 const REFUSED = 'its records belong to the service "production". Give "staging" another schema';
 
 class Account extends DistributedActor.with("add") {
@@ -21,64 +20,40 @@ class Account extends DistributedActor.with("add") {
 
 /** Clusters of one node, with one database. */
 class Services extends SimulatedCluster {
-  /** Whether the table of instances responds. */
-  isAvailable = true;
-  readonly #listed = new Map<string, { readonly service: string; readonly endsAt: number }>();
+  /** The table of leases, by service. A dump leaves it out. */
+  readonly leaseTable = new Map<string, LeaseStore>();
 
-  /** @param lacksRecord whether the node does not record its service */
-  async node(service: string, lacksRecord = false) {
+  async node(service: string) {
     const { clock } = this;
-    let system: ClusterSystem | undefined;
-    const discovery = defineDiscovery({
-      name: service,
-      clock,
-      pollMs: TTL_MS,
-      lookup: async () => [],
-      registration: {
-        renewMs: TTL_MS / 3,
-        register: async ({ id = "" }) => {
-          if (this.isAvailable && (system === undefined || this.isRunning(system)))
-            this.#listed.set(id, { service, endsAt: clock.now() + TTL_MS });
-        },
-        unregister: async ({ id = "" }) => void this.#listed.delete(id),
-      },
+    const leaseOf = (name: string) => {
+      const store = this.leaseTable.get(name) ?? new LeaseStore(clock);
+      this.leaseTable.set(name, store);
+      return inMemoryLease({ store, clock, random: this.random });
+    };
+    const open = () => ({
+      discovery: inMemoryDiscovery(),
+      lease: leaseOf(service),
+      store: this.store.connect(clock, service),
+      sharedStore: { service, separatedBy: "another schema", leaseOf },
     });
-    const sharedStore = lacksRecord
-      ? undefined
-      : { service, separatedBy: "another schema", nodes: () => this.#nodes() };
-    const open = () => ({ discovery, sharedStore, store: this.store.connect(clock, service) });
-    system = await this.start({
+    const system = await this.start({
       configure(settings) {
         settings.backend = defineBackend({ name: "shared", open });
-        settings.leadership.minimumMembers = 1;
       },
     });
     const accounts = entities(system).host("account", { actor: Account, store: true });
     return { system, add: (amount: number) => clock.settle(accounts.get("ada").add(amount)) };
   }
-
-  async #nodes() {
-    if (!this.isAvailable) throw new Error("The database is unavailable");
-    const all = [...this.#listed].map(([id, { endsAt, service }]) => ({
-      id,
-      service,
-      remainingMs: endsAt - this.clock.now(),
-    }));
-    return all.filter(({ remainingMs }) => remainingMs > 0);
-  }
 }
 
 describe("another service on the same database", () => {
-  it.each([false, true])(
-    "is refused the records of an idle cluster (without a service record: %s)",
-    async (lacksRecord) => {
-      await using world = new Services();
-      const production = await world.node("production", lacksRecord);
-      await world.clock.advance(60_000);
-      await expect((await world.node("staging")).add(-30)).rejects.toThrow(REFUSED);
-      expect(await production.add(100)).toBe(100);
-    },
-  );
+  it("is refused the records of an idle cluster", async () => {
+    await using world = new Services();
+    const production = await world.node("production");
+    await world.clock.advance(60_000);
+    await expect((await world.node("staging")).add(-30)).rejects.toThrow(REFUSED);
+    expect(await production.add(100)).toBe(100);
+  });
 
   it("runs no stored singleton, worker, job or alarm", async () => {
     await using world = new Services();
@@ -115,36 +90,28 @@ describe("another service on the same database", () => {
     expect(results.sort()).toEqual([1, "STORE_UNAVAILABLE"]);
   });
 
-  it.each(["shutdown", "kill"])("does not inherit the records while the owner restarts after a %s", async (end) => {
+  it.each(["shutdown", "kill"])(
+    "does not take the records of a service that is scaled to zero by a %s",
+    async (end) => {
+      await using world = new Services();
+      const production = await world.node("production");
+      await production.add(100);
+      if (end === "kill") world.kill(production.system);
+      else await world.clock.settle(production.system.shutdown());
+      await world.clock.advance(120_000);
+      await expect((await world.node("staging")).add(-30)).rejects.toThrow(REFUSED);
+      const restarted = await world.node("production");
+      await world.clock.advance(60_000);
+      expect(await restarted.add(0)).toBe(100);
+    },
+  );
+
+  it("opens a dump of a service that has never run on the database", async () => {
     await using world = new Services();
     const production = await world.node("production");
     await production.add(100);
-    const staging = await world.node("staging");
-    await world.clock.advance(end === "kill" ? TTL_MS / 2 : 100);
-    if (end === "kill") world.kill(production.system);
-    else await world.clock.settle(production.system.shutdown());
-    await world.clock.advance(120_000);
-    await expect(staging.add(-30)).rejects.toThrow(REFUSED);
-    expect(await (await world.node("production")).add(0)).toBe(100);
-  });
-
-  it("does not inherit the records when an outage has let the registrations expire", async () => {
-    await using world = new Services();
-    await (await world.node("production")).add(100);
-    world.isAvailable = false;
-    const staging = await world.node("staging");
-    await world.clock.advance(2 * TTL_MS);
-    world.isAvailable = true;
-    await expect(staging.add(-30)).rejects.toThrow(REFUSED);
-  });
-
-  it("opens the records of a cluster that was killed, when its registrations have expired", async () => {
-    await using world = new Services();
-    const production = await world.node("production");
-    await production.add(100);
-    world.kill(production.system);
-    const renamed = await world.node("renamed");
-    await world.clock.advance(TTL_MS + 1_000);
-    expect(await renamed.add(0)).toBe(100);
+    await world.clock.settle(production.system.shutdown());
+    world.leaseTable.clear();
+    expect(await (await world.node("preview")).add(0)).toBe(100);
   });
 });
