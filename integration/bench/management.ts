@@ -32,7 +32,7 @@ await benchmark(OPTIONS, async ({ members, requests }) => {
   const systems = await Promise.all(Array.from({ length: members }, () => world.start()));
   await world.clock.settle(Promise.all(systems.map(({ cluster }) => cluster.waitFor({ atLeast: members }))));
   const [system] = systems as [ClusterSystem];
-  const server = createServer(managementHandler(system));
+  const server = createServer(managementHandler(system, { requireToken: false }));
   await once(server.listen(0, "127.0.0.1"), "listening");
   await measure(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, members, requests);
 });

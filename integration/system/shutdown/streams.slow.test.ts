@@ -74,7 +74,7 @@ it("event streams of HTTP/1 and HTTP/2 can end after their servers have closed",
 it("the events of the management do not count as a cut stream", async () => {
   const { system } = await node();
   const token = "0123456789abcdef-token";
-  const server = createServer(managementHandler(system, { token }));
+  const server = createServer(managementHandler(system, { requireToken: false, token }));
   const shutdown = shutdownOf(system, { servers: [server], streamsMs: 0 });
   const response = await fetch(`http://${await listen(server)}/events`, {
     headers: { authorization: `Bearer ${token}` },

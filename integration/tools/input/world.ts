@@ -142,7 +142,7 @@ async function startNode(world: World, packages: Packages, host: string) {
   });
   return {
     system,
-    management: managementHandler(system, { token: TOKEN, metrics: { registry: new Registry() } }),
+    management: managementHandler(system, { requireToken: false, token: TOKEN, metrics: { registry: new Registry() } }),
     ...actors,
     ...actorClasses(actors),
     ...load<typeof Entities>(packages, "@rollcall/entities"),

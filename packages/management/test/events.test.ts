@@ -13,7 +13,7 @@ async function startServed() {
     settings.node.port = 0;
     settings.leadership.minimumMembers = 1;
   });
-  const server = createServer(managementHandler(system)).listen(0, "127.0.0.1");
+  const server = createServer(managementHandler(system, { requireToken: false })).listen(0, "127.0.0.1");
   onTestFinished(async () => {
     server.closeAllConnections();
     server.close();
@@ -95,7 +95,9 @@ describe("GET /events", () => {
   it("tells a slow client that it missed events, and continues with a snapshot", async () => {
     await using world = new SimulatedCluster({ configure: ({ events }) => Object.assign(events, { buffered: 2 }) });
     const a = await world.start();
-    const response = await managementHandler(a)(new Request("http://localhost/events"), { address: "127.0.0.1" });
+    const response = await managementHandler(a, { requireToken: false })(new Request("http://localhost/events"), {
+      address: "127.0.0.1",
+    });
     const events = readEvents(response);
     expect((await events.next()).value).toMatchObject({ kind: "snapshot" });
     for (let others = 0; others < 3; others++) {

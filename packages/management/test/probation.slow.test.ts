@@ -80,7 +80,7 @@ class Service extends SimulatedCluster {
     const system = await this.start({ configure: (settings) => void Object.assign(settings.node, { version }) });
     const node = new ServiceNode(system, release);
     if (checksAfterMs !== undefined) await this.work(node, checksAfterMs).then(() => node.takeKinds());
-    const handler = managementHandler(system, { ready: { payments: () => check(node) } });
+    const handler = managementHandler(system, { requireToken: false, ready: { payments: () => check(node) } });
     node.readiness = async () => (await this.clock.settle(ask(handler, "/ready"))).status;
     return node;
   }
@@ -107,7 +107,9 @@ describe("a node whose readiness checks have never passed", () => {
     expect(broken.map((node) => node.takeKinds())).toEqual([[], []]);
     expect(old.takeKinds()).toEqual(KINDS);
     expect(broken[0]?.system.cluster.explain().actors?.extensions?.probation).toEqual({ failedChecks: ["payments"] });
-    const findings = await world.clock.settle(ask(managementHandler(old.system), "/metrics/findings"));
+    const findings = await world.clock.settle(
+      ask(managementHandler(old.system, { requireToken: false }), "/metrics/findings"),
+    );
     expect(JSON.stringify(findings)).toContain("NODE_NEVER_READY");
   });
 
@@ -245,13 +247,13 @@ describe("a new node whose checks have passed", () => {
     let isWarm = false;
     const [node] = [await world.add(), await world.add({ check: () => isWarm })];
     await world.clock.advance(3_000);
-    const handler = managementHandler(node.system);
+    const handler = managementHandler(node.system, { requireToken: false });
     expect((await ask(handler, "/ready")).report.checks).toMatchObject({ "rollcall:owners": { ready: false } });
     isWarm = true;
     await world.clock.advance(2_000);
     expect((await ask(handler, "/ready")).status).toBe(200);
     await world.add({ check: () => false });
     expect((await ask(handler, "/ready")).status).toBe(200);
-    expect((await ask(managementHandler(node.system), "/ready")).status).toBe(200);
+    expect((await ask(managementHandler(node.system, { requireToken: false }), "/ready")).status).toBe(200);
   });
 });

@@ -28,7 +28,10 @@ class Service extends SimulatedCluster {
     }
     if (this.onStop) Object.assign(Cart.prototype, { onStop: this.onStop });
     const carts = entities(system).host("cart", { actor: Cart, store: true });
-    const handler = managementHandler(system, { ready: { check: () => check(() => carts.get("a").add("a")) } });
+    const handler = managementHandler(system, {
+      requireToken: false,
+      ready: { check: () => check(() => carts.get("a").add("a")) },
+    });
     await this.clock.advance(5_000);
     return {
       system,

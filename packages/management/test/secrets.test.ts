@@ -32,7 +32,7 @@ it("no answer contains a secret of the node", async () => {
   onTestFinished(() => system.shutdown());
   await system.cluster.joined();
   const database = () => Promise.reject(new Error(`password=${SECRETS.database} was refused`));
-  const handler = managementHandler(system, { token: TOKEN, ready: { database } });
+  const handler = managementHandler(system, { requireToken: false, token: TOKEN, ready: { database } });
   const paths = ["/", "/live", "/ready", "/members", "/explain", "/nodes", "/metrics", "/nope"];
   const answers = await Promise.all(paths.map((path) => ask(handler, path, { headers: WITH_TOKEN })));
   const texts = answers.map(({ text }) => text).join("\n");

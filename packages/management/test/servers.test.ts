@@ -19,7 +19,8 @@ beforeAll(async () => {
 });
 afterAll(() => system.shutdown());
 
-const mounted = (): ManagementHandler => managementHandler(system, { token: TOKEN, path: "/cluster" });
+const mounted = (): ManagementHandler =>
+  managementHandler(system, { requireToken: false, token: TOKEN, path: "/cluster" });
 
 async function listen(server: Server): Promise<string> {
   await new Promise<void>((resolve) => {
@@ -46,7 +47,7 @@ const SERVERS: Readonly<Record<string, () => Promise<string>>> = {
   },
   "express with app.use(path, …)": () => {
     const app = express();
-    app.use("/cluster", managementHandler(system, { token: TOKEN }));
+    app.use("/cluster", managementHandler(system, { requireToken: false, token: TOKEN }));
     app.get("/", (_, response) => void response.send("shop"));
     return listen(createServer(app));
   },
@@ -110,7 +111,7 @@ describe.each(Object.entries(SERVERS))("the management in %s", (_, start) => {
 describe("a handler in express without a path", () => {
   it("leaves unknown paths to the application", async () => {
     const app = express();
-    app.use(managementHandler(system));
+    app.use(managementHandler(system, { requireToken: false }));
     app.get("/orders", (_, response) => void response.send("orders"));
     const url = await listen(createServer(app));
     expect(await (await fetch(`${url}/orders`)).text()).toBe("orders");
@@ -153,18 +154,18 @@ describe("requests that no client library sends", () => {
     ["HTTP/1.0 without a host", "GET /members HTTP/1.0"],
     ["a line break in the host", "GET /members HTTP/1.1\r\nHost: localhost\r\n .example.org"],
   ])("%s does not get around the token", async (_, head) => {
-    const url = await listen(createServer(managementHandler(system, { token: TOKEN })));
+    const url = await listen(createServer(managementHandler(system, { requireToken: false, token: TOKEN })));
     expect(await send(url, `${head}\r\nConnection: close\r\n\r\n`)).toMatch(/^HTTP\/1\.1 (401|400) /);
   });
 
   it("an address as for a proxy works", async () => {
-    const url = await listen(createServer(managementHandler(system, { token: TOKEN })));
+    const url = await listen(createServer(managementHandler(system, { requireToken: false, token: TOKEN })));
     const head = "GET http://localhost/members?x=1 HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     expect(await send(url, head)).toBe("HTTP/1.1 200 OK");
   });
 
   it("a body that grows too large is refused before its end", async () => {
-    const url = await listen(createServer(managementHandler(system, { token: TOKEN })));
+    const url = await listen(createServer(managementHandler(system, { requireToken: false, token: TOKEN })));
     const head = `POST /down HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${TOKEN}\r\nTransfer-Encoding: chunked\r\n\r\n`;
     const socket = connect(Number(new URL(url).port), "127.0.0.1");
     onTestFinished(() => void socket.destroy());

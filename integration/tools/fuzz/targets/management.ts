@@ -12,7 +12,7 @@ const TURNS = 50;
 const world = new SimulatedCluster({ configure: ({ leadership }) => Object.assign(leadership, { minimumMembers: 1 }) });
 const system = await world.start();
 await world.clock.settle(system.cluster.joined());
-const server = createServer(managementHandler(system, { token: TOKEN }));
+const server = createServer(managementHandler(system, { requireToken: false, token: TOKEN }));
 
 /** A connection in memory. */
 class Connection extends Duplex {

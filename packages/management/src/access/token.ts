@@ -1,4 +1,5 @@
 import { createHash, timingSafeEqual } from "node:crypto";
+import { isPlaceholder } from "@rollcall/cluster/internal";
 import { secretText } from "@rollcall/core";
 import type { ManagementRequest } from "../http/exchange.js";
 
@@ -25,7 +26,8 @@ export function isToken(text: unknown): text is string {
 export async function hasToken(given: string | undefined, token: Token | undefined): Promise<boolean> {
   if (given === undefined) return false;
   const expected = typeof token === "function" ? await token() : token;
-  return isToken(expected) && timingSafeEqual(digest(given), digest(secretText(expected)));
+  if (!isToken(expected) || isPlaceholder(secretText(expected))) return false;
+  return timingSafeEqual(digest(given), digest(secretText(expected)));
 }
 
 /** The token of a request, right or wrong. */

@@ -43,6 +43,7 @@ type Arguments =
 
 /**
  * Creates a function that answers requests to the management of a node. Mount it in the server of the application.
+ * That server has visitors, so all reports need a token, also on the same machine. `/ready` and `/live` need none.
  *
  * The handler also responds while the node is not up. It ends its streams when the server or the system closes. Its
  * JSON has line breaks unless the client asks for `application/json`. Its page loads nothing from other servers.

@@ -13,10 +13,23 @@ beforeAll(async () => {
 });
 afterAll(() => system.shutdown());
 
-const statusOf = async (path: string, question?: Question, options: ManagementOptions = { token: TOKEN }) =>
+const LOCAL = { token: TOKEN, requireToken: false };
+
+const statusOf = async (path: string, question?: Question, options: ManagementOptions = LOCAL) =>
   (await ask(managementHandler(system, options), path, question)).status;
 
-describe("requests without a token", () => {
+describe("a mounted handler with its default options", () => {
+  it.each(["/members", "/explain", "/nodes", "/events", "/metrics"])("gives %s only for a token", async (path) => {
+    expect([await statusOf(path, {}, {}), await statusOf(path, {}, { token: TOKEN })]).toEqual([401, 401]);
+  });
+
+  it("gives reports for the token, and health to all", async () => {
+    expect(await statusOf("/members", { headers: WITH_TOKEN }, { token: TOKEN })).toBe(200);
+    expect([await statusOf("/ready", {}, {}), await statusOf("/live", {}, {})]).toEqual([200, 200]);
+  });
+});
+
+describe("with requireToken: false, requests without a token", () => {
   it.each(["127.0.0.1", "127.8.9.10", "::1", "::ffff:127.0.0.1"])("from %s may read", async (address) => {
     expect(await statusOf("/members", { address })).toBe(200);
   });
@@ -47,13 +60,8 @@ describe("requests without a token", () => {
   });
 
   it("may not read if the address of the client is unknown", async () => {
-    const response = await managementHandler(system, { token: TOKEN })(new Request("http://localhost/members"));
+    const response = await managementHandler(system, LOCAL)(new Request("http://localhost/members"));
     expect(response.status).toBe(401);
-  });
-
-  it("may not read if the option requireToken is set", async () => {
-    expect(await statusOf("/members", {}, { token: TOKEN, requireToken: true })).toBe(401);
-    expect(await statusOf("/members", { headers: WITH_TOKEN }, { token: TOKEN, requireToken: true })).toBe(200);
   });
 
   it("may ask for health and the page from anywhere", async () => {
@@ -111,6 +119,14 @@ describe("a token", () => {
     expect(status).toBe(500);
     expect(JSON.stringify(report)).not.toContain("vault");
     expect(await statusOf("/ready", question, { token: failing })).toBe(200);
+  });
+
+  it("that is a placeholder is refused, and opens nothing if a function returns it", async () => {
+    const token = `\${ROLLCALL_TOKEN}`;
+    for (const options of [{ token }, { readToken: token }])
+      expect(() => managementHandler(system, options)).toThrow("is a placeholder that was not expanded");
+    const question = { headers: { authorization: `Bearer ${token}` } };
+    expect(await statusOf("/members", question, { token: () => token })).toBe(401);
   });
 
   it("is that of ROLLCALL_TOKEN by default, also with the line end of a file", async () => {

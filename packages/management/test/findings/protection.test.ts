@@ -42,7 +42,9 @@ describe("explain", () => {
   });
 
   it("reports a placeholder, and a transition that has not ended", async () => {
-    expect((await explain(true, { secret: `\${ROLLCALL_SECRET}` }))[0]).toMatch(/^warning: .* is a placeholder/);
+    expect((await explain(true, { secret: [`\${ROLLCALL_SECRET}`, SECRET] }))[0]).toMatch(
+      /^warning: .* is a placeholder/,
+    );
     expect((await explain(true, { secret: SECRET, transition: "secret" }))[0]).toMatch(
       /^notice: The secret is optional/,
     );

@@ -30,7 +30,11 @@ class Shop extends SimulatedCluster {
 
   /** From the reports of `/nodes`, whose lists are cut. */
   async reported(system: ClusterSystem) {
-    const handler = managementHandler(system, { token: TOKEN, metrics: { registry: new Registry() } });
+    const handler = managementHandler(system, {
+      requireToken: false,
+      token: TOKEN,
+      metrics: { registry: new Registry() },
+    });
     const { nodes, leftOut } = (await this.clock.settle(ask(handler, "/nodes"))).report as NodesReport;
     const findings = findAll({ cluster: membersReport(system), reports: nodes, leftOut });
     return findings.filter(({ what }) => /job|Calls/.test(what));

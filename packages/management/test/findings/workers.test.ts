@@ -35,7 +35,7 @@ async function deploy(
 ) {
   const [observer, ...hosts] = [await world.start(), await world.start(), await world.start()] as const;
   const handlers = [observer, ...hosts].map((system) =>
-    managementHandler(system, { token: TOKEN, metrics: { registry: new Registry() } }),
+    managementHandler(system, { requireToken: false, token: TOKEN, metrics: { registry: new Registry() } }),
   );
   await world.clock.settle(Promise.all(hosts.map(({ cluster }) => cluster.waitFor({ atLeast: 3 }))), 60_000);
   for (const system of hosts) workers(system).host("consumer", { actor: Consumer, ...spec }, broken);

@@ -21,7 +21,8 @@ export class ManagedCluster extends SimulatedCluster {
 
   /** Gives these nodes a handler. */
   manage(systems: readonly ClusterSystem[], options: ManagementOptions = {}): void {
-    for (const system of systems) this.#handlers.set(system, managementHandler(system, { token: TOKEN, ...options }));
+    for (const system of systems)
+      this.#handlers.set(system, managementHandler(system, { token: TOKEN, requireToken: false, ...options }));
   }
 
   /** What `rollcall explain` finds if it asks this node. */
