@@ -9,15 +9,18 @@ it.each([
   ["the default logger", "", LOG],
   // The listener of a pipe passes an error on if it is the only one.
   ["the default logger, beside a stream that is piped there,", "new PassThrough().pipe(process.stderr)", LOG],
-  ["an adapter without a logger", "", 'consulLease({ service: "a", client: new Consul({ defaults: { dc: "b" } }) })'],
+  [
+    "an adapter without a logger",
+    "",
+    'redisDiscovery({ service: "a", url: "redis://127.0.0.1?colour" + line + "=blue" })',
+  ],
 ])("a process goes on if %s writes to a stderr whose reader has gone", async (_, prepare, write) => {
   const program = `
     import { once } from "node:events";
     import { PassThrough } from "node:stream";
     import { setImmediate } from "node:timers/promises";
     import { stderrLogger } from "@rollcall/cluster";
-    import { consulLease } from "@rollcall/consul";
-    import Consul from "consul";
+    import { redisDiscovery } from "@rollcall/redis";
     await once(process.stdin.resume(), "end");
     for (let line = 0; line < 5; line++, await setImmediate()) {
       ${prepare};

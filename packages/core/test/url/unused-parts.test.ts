@@ -1,4 +1,4 @@
-import { readOptions } from "@rollcall/core";
+import { type AdapterDescription, discoveryFromUrl, inMemoryDiscovery, optionRule, readOptions } from "@rollcall/core";
 import {
   applicationUrl,
   checkUnusedParts,
@@ -36,28 +36,24 @@ testUrlForms("an adapter", acme, [
   { url: `${BASE}?options=-c%20a%3D1%20-c%20b%3D2&sslmode=require&sslmode=require` },
   {
     url: `${BASE}?schema=${HIDDEN}`,
-    warns: [
-      "ROLLCALL_URL_OTHER_PLACE: acme: the parameter schema in the URL is not used, so this node uses the database shop. Remove it to keep the present data.",
-    ],
+    refused:
+      "acme: the parameter schema in the URL is not used. Without it, this node uses the database shop. Remove it to keep the present data.",
   },
-  {
-    url: `${BASE}?useSSL=true&colour=${HIDDEN}`,
-    warns: ["URL_TLS: acme: the parameter useSSL", "UNUSED_PART: acme: the parameter colour"],
-  },
+  { url: `${BASE}?useSSL=true`, refused: "acme: the parameter useSSL" },
+  { url: `${BASE}?colour=${HIDDEN}`, warns: ["ROLLCALL_URL_UNUSED_PART: acme: the parameter colour"] },
   ...["?", ";", "%26", "\\u0026", " "].map((separator) => ({
     url: `${BASE}?pgbouncer=true${separator}sslmode=${HIDDEN}`,
-    warns: [
-      "sslmode inside the value of another parameter of the URL is not used, so this node connects without TLS. Write ? before",
-    ],
+    refused:
+      "sslmode inside the value of another parameter of the URL is not used. Without it, this node connects without TLS. Write ? before",
   })),
-  { url: `${BASE}?options=-c%20a=1?sslmode=require`, warns: ["sslmode inside"] },
-  { url: `${BASE}?pgbouncer=true?schema=${HIDDEN}`, warns: ["keep the present data. Write ? before"] },
-  { url: `${BASE}?user=a&amp;sslmode=require`, warns: ["sslmode in the URL is not used"] },
-  { url: `${BASE}?sslmode%3D${HIDDEN}`, warns: ["sslmode in the URL is not used"] },
-  { url: `${BASE}?sslmode=`, warns: ["sslmode in the URL, which is empty, is not used"] },
+  { url: `${BASE}?options=-c%20a=1?sslmode=require`, refused: "sslmode inside" },
+  { url: `${BASE}?pgbouncer=true?schema=${HIDDEN}`, refused: "keep the present data. Write ? before" },
+  { url: `${BASE}?user=a&amp;sslmode=require`, refused: "sslmode in the URL is not used" },
+  { url: `${BASE}?sslmode%3D${HIDDEN}`, refused: "sslmode in the URL is not used" },
+  { url: `${BASE}?sslmode=`, refused: "sslmode in the URL, which is empty, is not used" },
   { url: `${BASE}?sslmode=require&sslmode=disable`, warns: ["one value of the parameter sslmode"] },
-  { url: `${BASE}&sslmode=require`, warns: ["sslmode in the path of the URL"] },
-  { url: `${BASE}#sslmode=require`, warns: ["sslmode after the # in the URL"] },
+  { url: `${BASE}&sslmode=require`, refused: "sslmode in the path of the URL" },
+  { url: `${BASE}#sslmode=require`, refused: "sslmode after the # in the URL" },
   { url: `${BASE}?password=a#${HIDDEN}=b`, warns: ["the text after the #"] },
   { url: `${BASE}?password=a&${HIDDEN}=b`, warns: ["parameter 2 in the URL"] },
   { url: `${BASE}?user=a?pool_timeout=5` },
@@ -66,7 +62,7 @@ testUrlForms("an adapter", acme, [
   {
     url: BASE,
     env: { ACME_SSL: HIDDEN },
-    warns: ["the variable ACME_SSL is not used, so this node connects without TLS"],
+    refused: "the variable ACME_SSL is not used. Without it, this node connects without TLS",
   },
   { url: `"${BASE}"`, refused: "It is in quotes" },
   { url: `jdbc:${BASE}`, refused: "Remove the prefix jdbc:" },
@@ -78,7 +74,7 @@ testUrlForms("an adapter", acme, [
 ]);
 
 it("the parts of a backend, which read the same URL, warn only once", async () => {
-  expect(await warningsOf(() => [1, 2, 3].map(() => acme(`${BASE}?schema=preview`)))).toHaveLength(1);
+  expect(await warningsOf(() => [1, 2, 3].map(() => acme(`${BASE}?colour=blue`)))).toHaveLength(1);
 });
 
 it("no warning shows a piece of a password in the query, whatever characters it has", () => {
@@ -99,7 +95,7 @@ testUrlForms("the URL of a discovery", (url) => parseUrl(url, description), [
   { url: "acme://host/orders?filter=a==1;b==2&labelSelector=app=orders,tier=web" },
   { url: "acme:orders?url=https://host/list?page=1" },
   { url: "acme://host/orders?tag=why%3Ftls=true" },
-  { url: `acme://host/orders?tag=blue?tls=${HIDDEN}`, warns: ["acme: the parameter tls inside the value of another"] },
+  { url: `acme://host/orders?tag=blue?tls=${HIDDEN}`, refused: "acme: the parameter tls inside the value of another" },
 ]);
 
 testUrlForms(
@@ -108,7 +104,7 @@ testUrlForms(
   [
     {
       url: `acme://host/shop?schema=app?sslmode=${HIDDEN}`,
-      warns: ["the parameter sslmode inside the value of another"],
+      refused: "the parameter sslmode inside the value of another",
     },
     { url: "acme://host/shop?pgbouncer=true?sslmode=require", from: "left to the adapter" },
   ],
@@ -117,3 +113,25 @@ testUrlForms(
 it("no warning shows a query that may be the end of a password", () => {
   expect(unusedPartsOf(`acme://app:12?${HIDDEN}=x@host`, READING)).toMatchObject([{ part: "parameter 1 in the URL" }]);
 });
+
+it("a part for TLS causes only a warning if the node is as safe without it", async () => {
+  const parts = unusedPartsOf(`${BASE}?useSSL=true`, READING);
+  const tls = { does: "verifies the server", advice: "Remove it", isSafe: true };
+  expect(await warningsOf(() => checkUnusedParts("acme", parts, { tls }))).toEqual([
+    "ROLLCALL_URL_UNUSED_PART: acme: the parameter useSSL in the URL is not used, so this node verifies the server. Remove it.",
+  ]);
+});
+
+const strict = {
+  ...description,
+  discovery({ options }) {
+    readOptions("acme", options, { token: optionRule.text }, {});
+    return inMemoryDiscovery();
+  },
+} satisfies AdapterDescription;
+
+testUrlForms("discoveryFromUrl", (url) => discoveryFromUrl(url, [strict]), [
+  { url: `acme://host/orders?token=a&${HIDDEN}=b`, refused: "like the one after the password (write %26" },
+  { url: `acme://host/orders?token=a&${HIDDEN}`, refused: "write %26" },
+  { url: "acme://host/orders?colour=blue&token=a", refused: "has no option colour" },
+]);
