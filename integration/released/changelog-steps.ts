@@ -21,4 +21,5 @@ export const STEPS: readonly Step[] = [
     replace: /^ *(settings\.)?actors\.(copy|detach)LocalCalls = .*\n/gm,
     by: "",
   },
+  { words: "rename `warnOfUnusedParts` to `checkUnusedParts`", replace: /warnOfUnusedParts/g, by: "checkUnusedParts" },
 ];

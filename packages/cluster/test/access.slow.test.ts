@@ -355,13 +355,25 @@ describe("ROLLCALL_SECRET", () => {
     "$(openssl rand -base64 32)",
     "{{ .Values.secret }}",
     "%ROLLCALL_SECRET%",
-  ])("is reported if it is %s", async (value) => {
-    const { up, warnings } = setUp();
+  ])("is refused if it is %s", async (value) => {
     vi.stubEnv("ROLLCALL_SECRET", value);
-    expect([(await up()).cluster.explain().protection?.hasPlaceholder, warnings]).toEqual([
+    await expect(setUp().up()).rejects.toMatchObject({
+      code: "INSECURE",
+      message: expect.stringContaining("is a placeholder"),
+    });
+  });
+
+  it("can list a placeholder beside its successor, which is reported until the placeholder is removed", async () => {
+    const { up, warnings } = setUp();
+    vi.stubEnv("ROLLCALL_SECRET", `\${ROLLCALL_SECRET},${NEW}`);
+    const { cluster } = await up();
+    expect([cluster.explain().protection?.hasPlaceholder, warnings]).toEqual([
       true,
       [expect.stringContaining("placeholder")],
     ]);
+    vi.stubEnv("ROLLCALL_SECRET", NEW);
+    await up();
+    expect(cluster.membership.size).toBe(2);
   });
 
   it("replaces the generated secret and back with ROLLCALL_TRANSITION, while the cluster stays closed", async () => {

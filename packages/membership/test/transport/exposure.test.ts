@@ -21,7 +21,7 @@ describe("a node with neither a secret nor TLS", () => {
     "a node without a secret can listen on %s, which no other machine can reach",
     (host) => {
       expect(at(undefined, host)).not.toThrow();
-      expect(at(host, "10.0.0.1")).not.toThrow();
+      expect(at(host)).not.toThrow();
     },
   );
 
@@ -42,16 +42,17 @@ describe("a node with neither a secret nor TLS", () => {
   });
 });
 
-it.each([
-  ["10.0.0.7", {}, 1],
-  ["10.0.0.7", { insecure: true }, 0],
-  ["10.0.0.7", { secret: "a secret of the cluster" }, 0],
-  ["localhost", {}, 0],
-])("a node on loopback that advertises %s, with %j, gives %i warnings about its proxy", (host, more, count) => {
-  const warnings: string[] = [];
-  const settings = { ...defaultSettings(), ...more, node: { host, bindHost: "127.0.0.1" } };
-  refuseExposure(settings, { warn: (_, message) => void warnings.push(message) });
-  expect(warnings).toHaveLength(count);
+describe("a node on loopback that advertises the address of a proxy", () => {
+  const behindProxy = (more: Partial<ClusterSettings>) => () =>
+    refuseExposure({ ...defaultSettings(), ...more, node: { host: "10.0.0.7", bindHost: "127.0.0.1" } });
+
+  it("is refused without a protection", () => {
+    expect(behindProxy({})).toThrow(/would be reached at 10.0.0.7, .*settings\.secret/);
+  });
+
+  it.each([{ insecure: true }, { secret: "a secret of the cluster" }])("starts with %j", (more) => {
+    expect(behindProxy(more)).not.toThrow();
+  });
 });
 
 describe("a node that listens beyond its machine", () => {
