@@ -1,6 +1,6 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
 import { removed } from "@rollcall/core/adapter";
-import type { BackendContext, ListedNode } from "@rollcall/core/backend";
+import type { ListedNode } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -11,6 +11,7 @@ import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
 import { postgresRegistration, WITHDRAWN } from "./registration.js";
 import { isServerFull } from "./server/capacity.js";
 import { describeQuery } from "./server/query-description.js";
+import type { OfBackend } from "./server/server.js";
 import { statementsOn } from "./statements.js";
 
 /**
@@ -26,7 +27,7 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
 export function discoveryOn(
   options: PostgresDiscoveryOptions,
   shared?: Connections,
-  node?: BackendContext,
+  ofBackend?: OfBackend,
 ): { discovery: DefinedDiscovery & Announcer; nodesOf(system: string, signal: AbortSignal): Promise<ListedNode[]> } {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
@@ -36,7 +37,7 @@ export function discoveryOn(
   const backoffs = shared?.backoffs ?? new Map();
   const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, "discovery", 2, shared, backoffs);
   const listening = client ? sessions : sessionsTo(checked, "discovery", Infinity, undefined, backoffs);
-  const run = statementsOn(sessions, { ...checked, node });
+  const run = statementsOn(sessions, { ...checked, ...ofBackend });
 
   const hosts = () => destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client);
   const discovery = defineDiscovery({

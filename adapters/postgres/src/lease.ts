@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
 import { leaseTimeout } from "@rollcall/core/adapter";
-import type { BackendContext } from "@rollcall/core/backend";
 import { type DefinedLease, defineLease, versionedTake } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
@@ -9,7 +8,7 @@ import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
 import { type PostgresDiscoveryOptions, RULES } from "./options.js";
 import { groupedRenewals } from "./renewals.js";
-import { serverOf } from "./server/server.js";
+import { type OfBackend, serverOf } from "./server/server.js";
 import { leaseTable } from "./server/table.js";
 import { statementsOn } from "./statements.js";
 import { valuesOn } from "./values.js";
@@ -55,7 +54,7 @@ export function postgresLease(options: PostgresLeaseOptions): DefinedLease {
 }
 
 /** @internal Its declaration would make users need the types of `pg`. */
-export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, node?: BackendContext): DefinedLease {
+export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, ofBackend?: OfBackend): DefinedLease {
   const checked = readOptions(OWNER, options, LEASE_RULES, POSTGRES_LEASE_DEFAULTS);
   const { ttlMs, clock = systemClock, random } = checked;
   const timeoutMs = leaseTimeout(OWNER, options.timeoutMs, checked);
@@ -65,7 +64,7 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, nod
   // Values have a limit of their own, so that they and the leases do not wait for each other.
   const valueSessions = client ? sessions : sessionsTo(server, "leases", 2, shared);
   const known = { hasSeenTable: false };
-  const run = statementsOn(sessions, { ...server, node }, known);
+  const run = statementsOn(sessions, { ...server, ...ofBackend }, known);
   const held = "service = $1 AND key = $2 AND acquisition = $3::uuid";
   // `xmin` is the transaction that has written this version of the row.
   const select = `SELECT owner, token::text, ttl_ms::text, held.xmin::text AS version,
@@ -125,7 +124,7 @@ export function leaseOn(options: PostgresLeaseOptions, shared?: Connections, nod
         if (error.code !== "FORBIDDEN") throw error;
       });
     },
-    values: valuesOn(statementsOn(valueSessions, { ...server, node }, known), table),
+    values: valuesOn(statementsOn(valueSessions, { ...server, ...ofBackend }, known), table),
     async check({ signal }) {
       // The server checks the rights even if there is nothing to write.
       const text = `INSERT INTO ${table.sql} AS held SELECT * FROM ${table.sql} WHERE service = $1 AND false

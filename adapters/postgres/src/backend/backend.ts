@@ -45,16 +45,17 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
     open(node) {
       const { system } = node;
       const connections = new Connections();
+      const ofBackend = { node, lent: {} };
       const named = { ...shared, service: service ?? system };
-      const { discovery, nodesOf } = discoveryOn(named, connections, node);
+      const { discovery, nodesOf } = discoveryOn(named, connections, ofBackend);
       return {
         discovery,
         lease: leaseOn(
           timeoutMs ? { ...named, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : named,
           connections,
-          node,
+          ofBackend,
         ),
-        store: storeOn(shared, connections, undefined, node),
+        store: storeOn(shared, connections, undefined, ofBackend),
         sharedStore: {
           service: named.service,
           separatedBy: "another database or schema",

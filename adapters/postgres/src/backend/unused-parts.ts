@@ -12,18 +12,25 @@ const NAME_OPTION = /^(service|schema|table|tablePrefix)=/;
 export const namesServer = ({ options, servers }: AdapterUrl): boolean =>
   servers.length > 0 || (options.host ?? options.url) !== undefined || Boolean(process.env.PGHOST);
 
-/** Warns of the parts that are lost when a URL becomes options. The adapter checks the rest, as its option `url`. */
-export function checkLostParts({ options, query = "" }: AdapterUrl): void {
+/**
+ * Checks the parts that are lost when a URL becomes options. The adapter checks the rest, as its option `url`.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` if such a part chooses the place or TLS
+ */
+export function checkLostParts({ options, path, query = "", servers }: AdapterUrl): void {
   const names = query.split("&").filter((pair) => NAME_OPTION.test(pair));
   checkUnusedParts("postgres", unusedPartsOf(`?${names.join("&")}`, { isUsed: () => true }));
+  // In libpq, a server and a database in the URL take precedence over the service file, too.
+  const namesDatabase = /[^/]/.test(path) || options.dbname !== undefined;
+  if (options.url !== undefined || (namesDatabase && (servers.length > 0 || options.host !== undefined))) return;
   if (typeof options.service !== "string" || !isServiceOfLibpq(options.service)) return;
   const what = "the parameter service in the URL names the service of Rollcall, so this node does not use";
   const advice =
-    "To keep the present data, write /DATABASE/SERVICE instead. Write the server and the database in the URL";
+    "To keep the present data, write /DATABASE/SERVICE instead. To use the entry, write its server and database in the URL";
   throw invalidUrl(`postgres: ${what} the entry with that name in the service file of libpq. ${advice}.`);
 }
 
-/** Call it for a URL that gets {@link DEFAULT_SERVER}, whose port takes precedence over `PGPORT`. */
+/** Refuses `PGPORT` beside a URL that gets {@link DEFAULT_SERVER}, whose port would take precedence over the variable. */
 export function refuseLostPort(url: AdapterUrl): void {
   if (namesServer(url) || url.options.port !== undefined || process.env.PGPORT === "5432") return;
   const advice = `To keep the present data, write ${DEFAULT_SERVER} in the URL. To use the variable, set PGHOST too`;

@@ -2,6 +2,9 @@ import { Socket } from "node:net";
 import type { Client, Pool, PoolClient } from "pg";
 import { closed } from "./dial.js";
 
+/** Takes a connection from a pool. If the signal aborts, also later, the connection goes back to the pool. */
+export type CheckOut = (signal: AbortSignal) => Promise<PoolClient>;
+
 /** The pools with a connection attempt that was given up, and goes on. */
 const connecting = new WeakSet<Pool>();
 
@@ -12,7 +15,7 @@ const connecting = new WeakSet<Pool>();
  * attempt has no timeout by default, and may hang long after an outage. So only one that was given up goes on, for a
  * server that is merely slow, and no caller waits for it.
  */
-export function checkOutsFrom(pool: Pool): (signal: AbortSignal) => Promise<PoolClient> {
+export function checkOutsFrom(pool: Pool): CheckOut {
   const givenUp = new Set<Promise<PoolClient>>();
   /** Resolves when the pool has room again. A request from its queue would connect unnoticed. */
   let freed: Promise<unknown> | undefined;

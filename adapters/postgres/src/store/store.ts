@@ -1,6 +1,5 @@
 import { DiscoveryError, type OptionRules, readOptions } from "@rollcall/core";
 import { ADAPTER_RULES } from "@rollcall/core/adapter";
-import type { BackendContext } from "@rollcall/core/backend";
 import {
   type DefinedStore,
   defineStore,
@@ -15,7 +14,7 @@ import { sessionsTo } from "../connections/pool.js";
 import { endSessions, type Result } from "../connections/sessions.js";
 import { toPostgresError } from "../failures.js";
 import { type PostgresDiscoveryOptions, RULES } from "../options.js";
-import { type PostgresClient, serverOf } from "../server/server.js";
+import { type OfBackend, type PostgresClient, serverOf } from "../server/server.js";
 import { claimsIn, recordOf } from "./claims.js";
 import { commitQuery } from "./commit-queries.js";
 import { readQuery } from "./load-queries.js";
@@ -103,7 +102,7 @@ export function storeOn(
   options: PostgresStoreOptions,
   shared?: Connections,
   command?: { readonly acceptsReplica: boolean },
-  node?: BackendContext,
+  ofBackend?: OfBackend,
 ): DefinedStore {
   const checked = readOptions(OWNER, options, STORE_RULES, POSTGRES_STORE_DEFAULTS);
   const acceptsReplica = command?.acceptsReplica ?? false;
@@ -111,7 +110,7 @@ export function storeOn(
   const tables = storeTables(checked);
   const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
   const found = serverOf(OWNER, options, { ...checked, service }, tables);
-  const server = { ...found, node, isOfCommand: command !== undefined };
+  const server = { ...found, ...ofBackend, isOfCommand: command !== undefined };
   const connections = shared ?? new Connections();
   connections.limitTo(server, shared ? 1 : 0);
   const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, "records", REQUESTS.actors, connections);

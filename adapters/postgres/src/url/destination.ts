@@ -19,6 +19,8 @@ export type Role = (typeof ROLES)[number];
 /** What a URL and the environment say about new connections. */
 export interface Destination {
   readonly hosts: readonly Host[];
+  /** Whether the URL itself names the server and the database. */
+  readonly isExplicit: boolean;
   readonly isShuffled: boolean;
   readonly role: Role;
   readonly encryption: Encryption;
@@ -51,6 +53,7 @@ export function destinationOf(owner: string, url: string | undefined, tls: Postg
   parameters.check("connect_timeout", seconds <= 86_400, "a number of seconds, at most a day");
   return {
     hosts: hostsOf(parameters, url === undefined ? "127.0.0.1" : "localhost"),
+    isExplicit: parameters.isInUrl("host") && parameters.isInUrl("dbname"),
     isShuffled: oneOf("load_balance_hosts", "disable", "random") === "random",
     role: oneOf("target_session_attrs", ...ROLES) ?? "any",
     encryption: encryptionOf(parameters, tls),

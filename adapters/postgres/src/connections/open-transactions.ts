@@ -1,0 +1,36 @@
+import { detached } from "@rollcall/core";
+import type { Client, PoolClient } from "pg";
+import type { CheckOut } from "./check-outs.js";
+import { Responses } from "./responses.js";
+
+/**
+ * Skips a connection that the application has released inside a transaction. A request would commit that transaction, or
+ * read its old snapshot. The connection is kept until another one is there, because the pool would hand it out again.
+ */
+export function outsideTransactions(checkOut: CheckOut): CheckOut {
+  const take: CheckOut = async (signal) => {
+    const client = await checkOut(signal);
+    // At an abort, `checkOut` releases each connection that it has taken for this signal.
+    if (signal.aborted || (statusOf(client) === "I" && Reflect.get(client, "readyForQuery") !== false)) return client;
+    // The pool listens for errors only while it has the connection.
+    const ignore = () => {};
+    client.on("error", ignore);
+    try {
+      // A `BEGIN` or a `COMMIT` may be on its way. An empty statement waits for it, and changes nothing.
+      await client.query("").catch(ignore);
+      if (signal.aborted || !["T", "E"].includes(statusOf(client) ?? "")) return client;
+      return await take(signal).finally(() => signal.aborted || detached(() => client.release()));
+    } finally {
+      client.off("error", ignore);
+    }
+  };
+  return take;
+}
+
+/** Older versions of `pg` do not keep the status, so it is unknown until the adapter has seen a response. */
+function statusOf(client: PoolClient): string | undefined {
+  const { connection, getTransactionStatus } = client as Partial<Client> & { getTransactionStatus?(): string };
+  if (getTransactionStatus) return getTransactionStatus.call(client);
+  // An older `pg-native` has no way to tell.
+  return connection?.parse ? Responses.of(connection).status : "I";
+}
