@@ -8,9 +8,10 @@ import { HIDDEN, testUrlForms, type UrlForm } from "../../../packages/core/test/
 const LOGIN = `app:${HIDDEN}`;
 const BASE = `postgres://${LOGIN}@db.example/shop`;
 const SERVICE_FILE = fileURLToPath(new URL("pg_service.conf", import.meta.url));
-const PLACE = "ROLLCALL_URL_OTHER_PLACE: postgres: the";
-const TLS = "ROLLCALL_URL_TLS: postgres: the";
-const MAY_BE_PLAIN = "is not used, so this node uses TLS only if the server offers it";
+const KEEP = "To keep the present data, remove it";
+const MAY_BE_PLAIN = "is not used. Without it, this node uses TLS only if the server offers it";
+const PLAIN = "is not used. Without it, this node connects without TLS";
+const UNUSED = "ROLLCALL_URL_UNUSED_PART: postgres:";
 
 const withOption = (url: string) => postgresBackend({ url }).open({ system: "shop" })[Symbol.asyncDispose]();
 const asBackend = (url: string) => backendFromUrl(url, [postgresAdapter]);
@@ -43,6 +44,23 @@ const PROVIDERS = [
   provided("Heroku", "ec2-192-0-2-1.compute-1.amazonaws.com:5432/d1a2b3?sslmode=require"),
   provided("prisma.io/docs/guides/postgres/vercel", "db.prisma.io:5432/postgres?sslmode=require"),
   provided("Aiven", "shop-project.aivencloud.com:13060/defaultdb?sslmode=require"),
+  provided("Fly", "shop-db.flycast:5432?sslmode=disable"),
+  ...Object.entries({
+    "Neon, endpoint": "sslmode=require&options=endpoint%3Dep-one-123",
+    "Neon on Vercel with Prisma": "pgbouncer=true&connect_timeout=15&sslmode=require",
+    "Supabase with Prisma": "pgbouncer=true&connection_limit=3",
+    "Supabase, older": "workaround=supabase-pooler.vercel",
+    "Supabase with JDBC": "prepareThreshold=0",
+    "Heroku with pg": "sslmode=no-verify",
+    "Render with pg": "ssl=true",
+    PlanetScale: "sslmode=verify-full&sslrootcert=system",
+    "PlanetScale, direct": "sslmode=verify-full&sslnegotiation=direct",
+    Prisma: "schema=public",
+    "Prisma with TLS": "schema=public&sslmode=require&sslaccept=accept_invalid_certs",
+    "pg, as libpq": "sslmode=require&uselibpqcompat=true",
+    "pg, without a check": "sslmode=require&rejectUnauthorized=false",
+    Symfony: "serverVersion=16&charset=utf8",
+  }).map(([from, query]) => provided(from, `db.example:6543/postgres?${query}`)),
 ];
 
 /** The forms that have the same result in the option `url` and in `backendFromUrl`. */
@@ -55,51 +73,63 @@ const SHARED: UrlForm[] = [
   { url: `postgres://${LOGIN}@[::1]:5432/shop` },
   ...accepted(
     "sslmode=disable",
-    "sslmode=no-verify",
     "sslmode=verify-ca&sslrootcert=ca.pem",
     "sslrootcert=system",
-    "ssl=true",
     "ssl=true&sslmode=require",
+    "ssl=true&sslmode=prefer",
+    "ssl=no-verify&sslmode=prefer",
+    "requiressl=1&sslmode=allow",
+    "useSSL=true",
     "sslmode=require&useSSL=true",
-    "sslmode=require&rejectUnauthorized=false",
+    "sslmode=require&sslrootcert=ca.pem&rejectUnauthorized=true",
     "sslmode=require&uselibpqcompat=true&sslcompression=0",
     "sslcert=client.pem&sslkey=client.key",
     `sslaccept=strict&sslcert=ca.pem&sslidentity=client.p12&sslpassword=${HIDDEN}`,
-    "schema=public",
     "pgbouncer=true&connection_limit=5&pool_timeout=10&socket_timeout=5&statement_cache_size=0",
     "connect_timeout=10&keepalives=1&keepalives_idle=30&tcp_user_timeout=1000",
     "application_name=shop&statement_timeout=1000&client_encoding=utf8",
     "ApplicationName=shop&prepareThreshold=0&reWriteBatchedInserts=true",
-    "serverVersion=16&charset=utf8",
-    "options=endpoint%3Dep-cool-a1b2",
     "options=-c%20search_path%3Dshop%20-c%20work_mem%3D8MB",
     "database=shop",
   ),
   { url: BASE, env: { PGSSLMODE: "require", PGPORT: "6432", PGOPTIONS: "-c work_mem=8MB" } },
 
-  warned("pgbouncer=true?sslmode=verify-full", `${TLS} parameter sslmode inside the value of another parameter`),
-  warned("application_name=shop?sslmode=verify-full", MAY_BE_PLAIN),
-  warned("schema=public?sslmode=require", `${TLS} parameter sslmode inside`),
-  warned("application_name=shop;sslmode=require", MAY_BE_PLAIN),
-  warned("application_name=shop\\u0026sslmode=require", MAY_BE_PLAIN),
-  warned("application_name=shop%26sslmode%3Drequire", MAY_BE_PLAIN),
-  warned("options=-c%20work_mem%3D8MB?sslmode=require", MAY_BE_PLAIN),
-  warned("application_name=shop#sslmode=require", `${TLS} parameter sslmode after the #`),
-  warned("sslmode=", `${TLS} parameter sslmode in the URL, which is empty, ${MAY_BE_PLAIN}`),
-  warned("useSSL=true", `${TLS} parameter useSSL in the URL ${MAY_BE_PLAIN}`),
-  warned("sslmode=require&rejectUnauthorized=true", "uses TLS, but verifies the server only if it has a CA"),
-  warned("ssl=true&sslmode=disable", `${TLS} parameter ssl in the URL is not used, so this node connects without TLS`),
-  warned("sslmode=prefer&sslrootcert=ca.pem", `${TLS} parameter sslrootcert`),
+  warned(`targetServerType=${HIDDEN}`, `${UNUSED} the parameter targetServerType`),
+  warned("sslmode=verify-full&rejectUnauthorized=false", "so this node uses TLS, and verifies the server"),
   warned(
-    `database=${HIDDEN}`,
-    `${PLACE} parameter database in the URL is not used, so this node uses the database shop at db.example. To keep the present data, remove it.`,
+    "sslmode=require&sslcert=&sslkey=",
+    "sslcert in the URL, which is empty,",
+    "sslkey in the URL, which is empty,",
   ),
-  ...["db", "role", "socket", "unix_sock"].map((name) => warned(`${name}=${HIDDEN}`, `${PLACE} parameter ${name} in`)),
-  warned(`pgbouncer=true?schema=${HIDDEN}`, `${PLACE} parameter schema inside`),
-  warned(`targetServerType=${HIDDEN}`, "ROLLCALL_URL_UNUSED_PART: postgres: the parameter targetServerType"),
-  { url: BASE, env: { PGSERVICE: HIDDEN }, warns: [`${PLACE} variable PGSERVICE is not used`] },
-  { url: `postgres://${LOGIN}@db.example:5432/shop`, env: { PGSERVICE: HIDDEN }, warns: ["ROLLCALL_URL_UNUSED_PART"] },
+  ...[BASE, "postgres:///shop?host=/run/postgresql"].map((url) => ({
+    url,
+    env: { PGSERVICE: HIDDEN },
+    warns: [`${UNUSED} the variable PGSERVICE is not used`],
+  })),
 
+  { url: `postgres://${LOGIN}@db.example`, env: { PGSERVICE: HIDDEN }, refused: "the variable PGSERVICE is not used" },
+  refused("pgbouncer=true?sslmode=verify-full", "the parameter sslmode inside the value of another parameter"),
+  refused("application_name=shop?sslmode=verify-full", "Write ? before the first parameter, and & between parameters"),
+  refused("schema=public?sslmode=require", "the parameter sslmode inside"),
+  refused("application_name=shop;sslmode=require", MAY_BE_PLAIN),
+  refused("application_name=shop\\u0026sslmode=require", MAY_BE_PLAIN),
+  refused("application_name=shop%26sslmode%3Drequire", MAY_BE_PLAIN),
+  refused("options=-c%20work_mem%3D8MB?sslmode=require", MAY_BE_PLAIN),
+  refused("application_name=shop#sslmode=require", "the parameter sslmode after the #"),
+  refused("sslmode=", `the parameter sslmode in the URL, which is empty, ${MAY_BE_PLAIN}`),
+  refused("useSSL=false", `the parameter useSSL in the URL ${MAY_BE_PLAIN}`),
+  refused("sslmode=require&rejectUnauthorized=true", "uses TLS, but verifies the server only if it has a CA"),
+  refused("sslmode=require&ssl=verify-full", "uses TLS, but verifies the server only if it has a CA"),
+  ...["ssl=true", "ssl=no-verify", "useSSL=true", "requiressl=1"].map((asked) =>
+    refused(`${asked}&sslmode=disable`, PLAIN),
+  ),
+  refused("sslmode=prefer&sslrootcert=ca.pem", `the parameter sslrootcert in the URL ${MAY_BE_PLAIN}`),
+  refused(
+    `database=${HIDDEN}`,
+    `the parameter database in the URL is not used. Without it, this node uses the database shop at db.example. ${KEEP}.`,
+  ),
+  ...["db", "role", "socket", "unix_sock"].map((name) => refused(`${name}=${HIDDEN}`, `the parameter ${name} in`)),
+  refused(`pgbouncer=true?schema=${HIDDEN}`, KEEP),
   refused("ssl-mode=REQUIRED", "ssl-mode in url must be left out"),
   refused("sslfactory=org.postgresql.ssl.NonValidatingFactory", "sslfactory in url must be left out"),
   refused('ssl={"rejectUnauthorized":true}', "ssl in url must be true or"),
@@ -109,20 +139,22 @@ const SHARED: UrlForm[] = [
 
 testUrlForms("the option url", withOption, [
   ...SHARED,
-  ...accepted("sslmode=verify-full&tls=true", "schema=shop&search_path=shop,public"),
-  warned("connection_limit=5&amp;sslmode=require", `${TLS} parameter sslmode in the URL ${MAY_BE_PLAIN}`),
-  warned("sslmode%3Drequire", MAY_BE_PLAIN),
-  warned("tls=true", `${TLS} parameter tls in the URL ${MAY_BE_PLAIN}`),
-  warned(`tls.ca=${HIDDEN}`, `${TLS} parameter tls.ca`),
-  warned("sslmode=require&sslmode=disable", "one value of the parameter sslmode"),
-  warned("schema=", `${PLACE} parameter schema in the URL, which is empty,`),
-  warned(`schema=shop&currentSchema=${HIDDEN}`, `${PLACE} parameter currentSchema`),
-  { url: `${BASE}#sslmode=require`, warns: [MAY_BE_PLAIN] },
+  ...accepted("tls=true", "sslmode=verify-full&tls=true", "schema=shop&search_path=shop,public"),
+  warned("sslmode=require&sslmode=no-verify", "one value of the parameter sslmode"),
+  refused("connection_limit=5&amp;sslmode=require", `the parameter sslmode in the URL ${MAY_BE_PLAIN}`),
+  refused("sslmode%3Drequire", MAY_BE_PLAIN),
+  refused(`tls.ca=${HIDDEN}`, "the parameter tls.ca"),
+  refused("schema=", "the parameter schema in the URL, which is empty,"),
+  refused("schema=app?sslmode=require", "first set the option schema to the schema that has the tables now"),
+  refused(`schema=shop&currentSchema=${HIDDEN}`, "the parameter currentSchema"),
+  refused(`password=x&ssl${HIDDEN}=x`, "the parameter after"),
+  { url: `${BASE}#sslmode=require`, refused: MAY_BE_PLAIN },
   {
     url: `${BASE}&password=${HIDDEN}?db=other`,
-    warns: ["password in the path", "uses the server and the database that the rest of the URL names"],
+    warns: ["password in the path"],
+    refused: "uses the server and the database that the rest of the URL names",
   },
-  { url: `postgres://${LOGIN}@db.example?db=${HIDDEN}`, env: { PGDATABASE: "main" }, warns: ["the database main at"] },
+  { url: `postgres://${LOGIN}@db.example?db=${HIDDEN}`, env: { PGDATABASE: "main" }, refused: "the database main at" },
   { url: "postgres:///shop", env: { PGPORT: "6432" } },
   refused(`service=${HIDDEN}`, "service in url must be left out"),
   { url: `"${BASE}"`, refused: "It is in quotes" },
@@ -139,33 +171,34 @@ testUrlForms("the option url", withOption, [
   })),
 ]);
 
-const LOST_PORT = `${PLACE} variable PGPORT is not used, so this node connects to 127.0.0.1:5432`;
+const LOST_PORT = "the variable PGPORT is not used. Without it, this node connects to 127.0.0.1:5432";
 
 testUrlForms("backendFromUrl", asBackend, [
   ...SHARED,
   { url: `"${BASE}"` },
   { url: `jdbc:${BASE}` },
   ...accepted("tls=true", "tls=false", "service=orders", "schema=shop&search_path=other"),
-  warned("service=orders?sslmode=require", `${TLS} parameter sslmode inside`),
-  warned("service=orders;sslmode=require", "That changes the name before it"),
-  { url: "postgres:///shop", env: { PGPORT: "6432" }, warns: [LOST_PORT] },
+  refused("service=orders?sslmode=require", "the parameter sslmode inside"),
+  refused("service=orders;sslmode=require", "That changes the name before it"),
+  { url: "postgres:///shop", env: { PGPORT: "6432" }, refused: LOST_PORT },
   { url: "postgres:///shop", env: { PGPORT: "5432" } },
   { url: "postgres:///shop", env: { PGPORT: "6432", PGHOST: "db.example" } },
   { url: "postgres:///shop?service=orders", env: { PGSERVICEFILE: SERVICE_FILE } },
   {
     url: "postgres:///shop?service=production",
     env: { PGSERVICEFILE: SERVICE_FILE },
-    warns: [`${PLACE} parameter service in the URL names the service of Rollcall`],
+    refused: "the parameter service in the URL names the service of Rollcall",
   },
+  { url: `${BASE}?service=production`, env: { PGSERVICEFILE: SERVICE_FILE } },
   refused("connection_limit=5&amp;sslmode=require", "parameter 2 of the URL is not one option=value"),
   refused("sslmode=require&sslmode=disable", "given twice"),
 ]);
 
 testUrlForms("discoveryFromUrl", asDiscovery, [
   { url: `${BASE}/orders?sslmode=require&table=nodes` },
-  { url: `${BASE}/orders?pgbouncer=true?sslmode=require`, warns: [MAY_BE_PLAIN] },
-  { url: `${BASE}/orders?table=nodes?sslmode=require`, warns: [`${TLS} parameter sslmode inside`] },
-  { url: "postgres:///shop/orders", env: { PGPORT: "6432" }, warns: [LOST_PORT] },
+  { url: `${BASE}/orders?pgbouncer=true?sslmode=require`, refused: MAY_BE_PLAIN },
+  { url: `${BASE}/orders?table=nodes?sslmode=require`, refused: "the parameter sslmode inside" },
+  { url: "postgres:///shop/orders", env: { PGPORT: "6432" }, refused: LOST_PORT },
 ]);
 
 it.each([

@@ -1,8 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ClusterSystem } from "@rollcall/cluster";
-import { createStoreTablesSql, type PostgresStoreOptions, postgresBackend } from "@rollcall/postgres";
-import { describe, expect, it } from "vitest";
+import {
+  createLeaseTableSql,
+  createStoreTablesSql,
+  createTableSql,
+  type PostgresStoreOptions,
+  postgresBackend,
+} from "@rollcall/postgres";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { HIDDEN, warningsOf } from "../../../packages/core/test/support/url-forms.ts";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { postgres } from "./programs.ts";
@@ -28,12 +34,12 @@ const FORMS = [
   ]),
   [`search_path=%22${PREVIEW}%22,public`, "search_path"],
   [`options=-c%20search_path%3D${PREVIEW},public`, "options"],
+  [`search_path=$user,${PREVIEW}`, "search_path"],
   [`options=-c%20SEARCH_PATH%3D${PREVIEW},public`, "options"],
 ];
 const STATE = '{"format":1,"migrations":0,"values":{}}';
-const REFUSED = expect.stringMatching(/^MISCONFIGURED: .*created with another URL.*Set the option schema: "public"/);
-const ELSEWHERE =
-  /^ROLLCALL_URL_OTHER_PLACE: postgres: the tables are in the schema public.*"public" keeps the present/;
+const REFUSED = expect.stringMatching(/^MISCONFIGURED: .*another environment. Set the option schema: "public" keeps/);
+const ALL_TABLES = `${createTableSql()} ${createLeaseTableSql()} ${createStoreTablesSql()}`;
 
 /** Makes a request with discovery, leases and the store, and returns the three outcomes. */
 async function use(options: PostgresStoreOptions): Promise<string[]> {
@@ -44,9 +50,7 @@ async function use(options: PostgresStoreOptions): Promise<string[]> {
   ];
 }
 const FINE = ["fine", "fine", "fine"];
-
-const urlWarningsOf = async (action: () => unknown) =>
-  (await warningsOf(action)).filter((warning) => warning.startsWith("ROLLCALL_URL_"));
+const ALL_REFUSED = [REFUSED, REFUSED, REFUSED];
 
 const keysIn = (options: PostgresStoreOptions) =>
   storeWith(options).keys({ collection: "shop/cart", from: "", limit: 9 });
@@ -56,15 +60,16 @@ function rollcall(args: readonly string[], input = "") {
   return spawnSync(process.execPath, [program, ...args], { encoding: "utf8", input, timeout: 30_000 });
 }
 
-describe.skipIf(!postgres)("a URL of PostgreSQL that names a schema", async () => {
+describe.skipIf(!postgres)("a node on PostgreSQL", async () => {
   if (!postgres) return;
   const { server, admin } = await serverWithAdmin(postgres);
+  await admin.query("CREATE USER app PASSWORD 'secret'");
   let databases = 0;
 
   /** A new database with the schema of the preview. @param query that of production, which then writes a cart */
   async function database(query?: string) {
     const name = `shop_${++databases}`;
-    await admin.query(`CREATE DATABASE ${name}`);
+    await admin.query(`CREATE DATABASE ${name} OWNER app`);
     const url = new URL(`/${name}`, server.url()).href;
     const client = await clientOf(url);
     await client.query(`CREATE SCHEMA ${PREVIEW}`);
@@ -75,153 +80,117 @@ describe.skipIf(!postgres)("a URL of PostgreSQL that names a schema", async () =
         await store.commit(await writesTo(store, [cart("real")], { state: STATE }));
       });
     }
-    return { url, client };
+    const setPath = (path: string) => client.query(`ALTER DATABASE ${name} SET search_path = ${path}`);
+    return { url, client, setPath, ofUser: new URL(`/${name}`, server.url({ name: "app", secret: "secret" })).href };
   }
 
-  async function removeComments({ client }: Awaited<ReturnType<typeof database>>): Promise<void> {
-    for (const table of ["rollcall", "rollcall_lease", "rollcall_states"]) {
-      await client.query(`COMMENT ON TABLE ${table} IS NULL`);
-    }
-  }
-
-  it.each(FORMS)("with %s stays out of production's tables, until the option schema decides", async (query, name) => {
+  it.each(FORMS)("with ?%s stays out of production's tables, until the option schema decides", async (query, name) => {
     const url = `${(await database("")).url}?${query}`;
-    const warnings = await urlWarningsOf(async () => {
-      const outcomes = await use({ url });
-      expect(outcomes).toEqual([REFUSED, REFUSED, REFUSED]);
-      expect(outcomes.join()).toContain(`the parameter ${name} in the URL`);
-      expect(outcomes.join()).not.toContain(PREVIEW);
-      expect(await keysIn({ url, schema: PREVIEW })).toEqual([]);
-      expect(await keysIn({ url, schema: "public" })).toEqual(["real"]);
-    });
-    expect(warnings).toEqual([]);
+    const outcomes = await use({ url });
+    expect(outcomes).toEqual(ALL_REFUSED);
+    expect(outcomes.join()).toContain(`the parameter ${name} in the URL`);
+    expect(outcomes.join()).not.toContain(PREVIEW);
+    expect(await keysIn({ url, schema: PREVIEW })).toEqual([]);
+    expect(await keysIn({ url, schema: "public" })).toEqual(["real"]);
   });
 
-  it.each(FORMS)("with %s uses tables without a comment, with one warning", async (query) => {
-    const production = await database("");
-    await removeComments(production);
-    const url = `${production.url}?${query}`;
-    const warnings = await urlWarningsOf(async () => {
-      expect(await use({ url })).toEqual(FINE);
-      expect(await keysIn({ url })).toEqual(["real"]);
-    });
-    expect(warnings).toEqual([expect.stringMatching(ELSEWHERE)]);
-    expect(warnings.join()).not.toContain(PREVIEW);
-  });
-
-  it.each(["schema=public", "currentSchema=prod", "schema=missing"])(
-    "stays out of the tables of a production with %s, which goes on using them",
-    async (query) => {
-      const { url } = await database(query);
-      expect(await use({ url: `${url}?schema=${PREVIEW}` })).toEqual([REFUSED, REFUSED, REFUSED]);
-      const warnings = await urlWarningsOf(async () =>
-        expect(await keysIn({ url: `${url}?${query}` })).toEqual(["real"]),
-      );
-      expect(warnings).toEqual(query === "schema=public" ? [] : [expect.stringMatching(ELSEWHERE)]);
-    },
-  );
-
-  it("stays out with a pool, with createTable: false, and after a second question mark", async () => {
-    const { url } = await database("");
+  it("stays out of the tables of an administrator, also with a pool and with createTable: false", async () => {
+    const { client, url } = await database();
+    await client.query(ALL_TABLES);
     const preview = `${url}?schema=${PREVIEW}`;
     const pool = poolWith({ connectionString: preview });
-    await warningsOf(async () => {
-      for (const options of [
-        { pool },
-        { url: preview, createTable: false },
-        { url: `${url}?pgbouncer=true?schema=${PREVIEW}` },
-      ]) {
-        expect(await use(options)).toEqual([REFUSED, REFUSED, REFUSED]);
-      }
-    });
+    for (const options of [{ url: preview }, { pool }, { url: preview, createTable: false }]) {
+      expect(await use(options)).toEqual(ALL_REFUSED);
+    }
   });
 
-  it("causes no warning if the tables are in that schema, or if the URL names none", async () => {
+  it.each([PREVIEW, "missing"])("stays out if PGOPTIONS or a pool put the schema %s first", async (schema) => {
     const { url } = await database("");
-    const queries = ["schema=public", "search_path=PUBLIC", 'search_path="$user",public', "currentSchema=public,other"];
-    const own = await database(`schema=${PREVIEW}`);
-    const warnings = await urlWarningsOf(async () => {
-      for (const query of queries) expect(await keysIn({ url: `${url}?${query}` })).toEqual(["real"]);
-      expect(await keysIn({ url: `${own.url}?schema=${PREVIEW}` })).toEqual(["real"]);
-    });
-    expect(warnings).toEqual([]);
+    const options = `-c search_path=${schema},public`;
+    expect(await use({ pool: poolWith({ connectionString: url, options }) })).toEqual(ALL_REFUSED);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    vi.stubEnv("PGOPTIONS", options);
+    expect(await use({ url })).toEqual(ALL_REFUSED);
+    expect(await keysIn({ url, schema: "public" })).toEqual(["real"]);
+    // The parameter takes precedence over the variable.
+    expect(await keysIn({ url: `${url}?options=-c%20work_mem%3D8MB` })).toEqual(["real"]);
   });
 
-  it("causes no warning for a name that the server truncates", async () => {
+  it("stays out if the search_path of the server puts another schema first", async () => {
+    const { setPath, url } = await database("");
+    await setPath(`${PREVIEW}, public`);
+    expect(await use({ url })).toEqual(ALL_REFUSED);
+  });
+
+  it("stays out of the schema of its user, if the URL puts another schema before that", async () => {
+    const { client, url } = await database();
+    await client.query(`CREATE SCHEMA AUTHORIZATION CURRENT_USER; ${ALL_TABLES}`);
+    expect(await use({ url: `${url}?options=-c%20search_path%3D$user,${PREVIEW},public` })).toEqual(FINE);
+    expect((await use({ url: `${url}?options=-c%20search_path%3D${PREVIEW},$user` })).join()).not.toContain("fine");
+  });
+
+  it.each(["schema=missing", `currentSchema=${PREVIEW}`])("with ?%s creates no tables elsewhere", async (query) => {
+    const { client, url } = await database();
+    const refused = expect.stringMatching(/^MISCONFIGURED: .*new tables would be in the schema public/);
+    expect(await use({ url: `${url}?${query}` })).toEqual([refused, refused, refused]);
+    expect((await client.query("SELECT FROM pg_tables WHERE tablename LIKE 'rollcall%'")).rowCount).toBe(0);
+  });
+
+  it("is told the schema of the states, if the tables of its backend are in several schemas", async () => {
+    const { client, setPath, url } = await database();
+    await client.query(`${createTableSql()} CREATE SCHEMA app; ${createStoreTablesSql({ schema: "app" })}`);
+    await setPath("app, public");
+    await using parts = postgresBackend({ url, timeoutMs: 20_000 }).open({ system: "shop" });
+    expect(await outcome(parts.discovery.lookup())).toMatch(/stop all nodes first. Then the option schema: "app"/);
+    expect(await outcome(discoveryWith({ url }).lookup())).toEqual(REFUSED);
+  });
+
+  it("uses the tables if they are in the schema that the URL names", async () => {
+    const { url } = await database("");
+    for (const query of [
+      "schema=public",
+      "search_path=PUBLIC",
+      'search_path="$user",public',
+      "currentSchema=public,other",
+      "options=-c%20search_path%3Dpg_catalog,public",
+    ]) {
+      expect(await keysIn({ url: `${url}?${query}` })).toEqual(["real"]);
+    }
+    const own = await database(`schema=${PREVIEW}`);
+    const discovery = discoveryWith({ url: `${own.url}?schema=${PREVIEW}` });
+    await discovery.lookup();
+    expect(discovery.describeQuery?.()).toMatch(new RegExp(`, in the schema ${PREVIEW}$`));
+  });
+
+  const GRANTED = `${ALL_TABLES} GRANT ALL ON ALL TABLES IN SCHEMA public TO app;`;
+  it.each([
+    ["the path of Supabase", "CREATE SCHEMA extensions", '"\\$user", public, extensions'],
+    ["the path of Heroku", "CREATE SCHEMA heroku_ext", '"$user", public, heroku_ext'],
+    ["a schema of the user that is newer than the tables", `${GRANTED} CREATE SCHEMA AUTHORIZATION app`, "DEFAULT"],
+    [
+      "a first schema in which it cannot create",
+      `${GRANTED} CREATE SCHEMA api; GRANT USAGE ON SCHEMA api TO app`,
+      "api, public",
+    ],
+  ])("works with %s", async (_, sql, path) => {
+    const { client, ofUser, setPath } = await database();
+    await client.query(sql);
+    await setPath(path);
+    await warningsOf(async () => expect(await use({ url: ofUser })).toEqual(FINE));
+  });
+
+  it("works with the name of a schema that the server truncates", async () => {
     const { url, client } = await database();
     const name = `${"branch_".repeat(8)}プレビュー`;
     await client.query(`CREATE SCHEMA "${name}"`);
-    const warnings = await urlWarningsOf(async () => {
+    await warningsOf(async () => {
       for (const query of [`schema=${name}`, `options=-c%20search_path%3D${name}`]) {
         expect(await use({ url: `${url}?${query}` })).toEqual(FINE);
       }
     });
-    expect(warnings).toEqual([]);
   });
 
-  it("lets the program that has created the first table keep all tables", async () => {
-    const { url } = await database();
-    const [shop, billing] = [{ url: `${url}?currentSchema=shop` }, { url: `${url}?currentSchema=billing` }];
-    await warningsOf(async () => {
-      await discoveryWith(shop).lookup();
-      expect([await use(billing), await use(shop)]).toEqual([[REFUSED, REFUSED, REFUSED], FINE]);
-    });
-  });
-
-  it("lets a program use the tables that it has created beside those of another prefix", async () => {
-    const { url } = await database("");
-    await warningsOf(async () => {
-      expect(await outcome(storeWith({ url: `${url}?schema=billing`, tablePrefix: "billing" }).claim([]))).toBe("fine");
-    });
-  });
-
-  it("accepts a search path that leads to the schema of the user", async () => {
-    const { url, client } = await database();
-    await client.query("CREATE SCHEMA AUTHORIZATION CURRENT_USER");
-    const warnings = await urlWarningsOf(async () => {
-      expect(await use({ url })).toEqual(FINE);
-      expect(await use({ url: `${url}?options=-c%20search_path%3D$user,${PREVIEW},public` })).toEqual(FINE);
-    });
-    expect(warnings).toEqual([]);
-  });
-
-  it("keeps no program out of a new table, if the earlier tables have no comment", async () => {
-    const production = await database("");
-    await removeComments(production);
-    await production.client.query("DROP TABLE rollcall_states, rollcall_alarms");
-    await warningsOf(async () => {
-      for (const name of ["shop", "billing"]) {
-        expect(await use({ url: `${production.url}?currentSchema=${name}` })).toEqual(FINE);
-      }
-    });
-  });
-
-  it("writes no comment on the tables of an administrator, and no swallowed password into its own", async () => {
-    const { url, client } = await database(`currentSchema=public?password=${HIDDEN}`);
-    await client.query(createStoreTablesSql({ tablePrefix: "granted" }));
-    await storeWith({ url, tablePrefix: "granted" }).claim([]);
-    const { rows } = await client.query(
-      "SELECT obj_description('granted_states'::regclass) AS granted, obj_description('rollcall_states'::regclass) AS own",
-    );
-    expect(rows).toEqual([{ granted: null, own: "Rollcall created this table for URLs with the schema: public" }]);
-  });
-
-  it("keeps the schema that Prisma creates after a second question mark, and says how to keep its data", async () => {
-    const { url, client } = await database();
-    await client.query('CREATE SCHEMA "app?sslmode=require"');
-    const warnings = await urlWarningsOf(async () =>
-      expect(await use({ url: `${url}?schema=app?sslmode=require` })).toEqual(FINE),
-    );
-    expect(warnings).toEqual([expect.stringMatching(/^ROLLCALL_URL_TLS.*first set the option schema/)]);
-  });
-
-  it("is described by the schema in which the table was found", async () => {
-    const discovery = discoveryWith({ url: `${(await database("schema=missing")).url}?schema=missing` });
-    await warningsOf(() => discovery.lookup());
-    expect(discovery.describeQuery?.()).toMatch(/, in the schema public$/);
-  });
-
-  it("keeps a node from joining production, and its log has the advice", async () => {
+  it("of a preview does not join production, and its log has the advice", async () => {
     const { url } = await database();
     const logged: string[] = [];
     const log = (details: object, message: string) => void logged.push(`${message} ${Object(details).err?.message}`);
@@ -243,57 +212,37 @@ describe.skipIf(!postgres)("a URL of PostgreSQL that names a schema", async () =
     const exportOf = (url: string) => rollcall(["store", "export", url, "--system", "shop"]);
     const RENAME = ["--system", "shop", "--from", "cart", "--to", "basket"];
 
-    it("is refused by export and discover, if the tables belong to another URL", async () => {
-      const url = `${(await database("")).url}?search_path=${PREVIEW}`;
-      for (const result of [exportOf(url), rollcall(["discover", `${url}&service=shop`])]) {
-        expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining("created with another URL") });
-      }
-    });
-
-    it("lets export and discover warn, and import and rename refuse, if the tables have no comment", async () => {
+    it("is refused by each command, if the tables are in another schema than the URL names", async () => {
       const production = await database("");
-      await removeComments(production);
-      const url = `${production.url}?search_path=${PREVIEW}`;
-      const warned = { status: 0, stderr: expect.stringContaining("ROLLCALL_URL_OTHER_PLACE") };
-      const exported = exportOf(url);
-      expect(exported).toMatchObject(warned);
-      expect(rollcall(["discover", `${url}&service=shop`]).stderr).toEqual(warned.stderr);
+      const file = exportOf(production.url).stdout;
       await production.client.query("UPDATE rollcall_states SET key = 'later' WHERE key = 'real'");
-      const refused = { status: 1, stderr: expect.stringContaining("This run has changed no record") };
-      expect(rollcall(["store", "import", url, "--create", "--replace"], exported.stdout)).toMatchObject(refused);
-      expect(rollcall(["store", "rename", url, ...RENAME])).toMatchObject(refused);
+      const url = `${production.url}?search_path=${PREVIEW}`;
+      for (const result of [
+        exportOf(url),
+        rollcall(["discover", `${url}&service=shop`]),
+        rollcall(["store", "import", url, "--create", "--replace"], file),
+        rollcall(["store", "rename", url, ...RENAME]),
+      ]) {
+        expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining("another environment") });
+      }
       expect(await keysIn({ url: production.url })).toEqual(["later"]);
-    });
-
-    it("restores records for nodes whose URL names another schema, and keeps their previews out", async () => {
-      const file = exportOf((await database("")).url).stdout;
-      const { url } = await database();
-      expect(rollcall(["store", "import", `${url}?schema=public`, "--create"], file)).toMatchObject({ status: 0 });
-      await warningsOf(async () => {
-        expect(await use({ url: `${url}?currentSchema=app` })).toEqual(FINE);
-        expect(await keysIn({ url: `${url}?currentSchema=app` })).toEqual(["real"]);
-        expect(await use({ url: `${url}?schema=${PREVIEW}` })).toEqual([REFUSED, REFUSED, "fine"]);
-      });
     });
 
     it("creates no tables for an import that it refuses", async () => {
       const file = exportOf((await database("")).url).stdout;
       const { url, client } = await database();
-      for (const query of [`search_path=${PREVIEW}`, "database=other"]) {
-        expect(rollcall(["store", "import", `${url}?${query}`, "--create"], file)).toMatchObject({ status: 1 });
+      for (const [query, status] of Object.entries({ [`search_path=${PREVIEW}`]: 1, "database=other": 2 })) {
+        expect(rollcall(["store", "import", `${url}?${query}`, "--create"], file)).toMatchObject({ status });
       }
       expect((await client.query("SELECT FROM pg_tables WHERE tablename LIKE 'rollcall%'")).rowCount).toBe(0);
     });
 
-    it("says where the nodes with the same URL have their tables, and can move the records from there", async () => {
-      const { url, client } = await database("schema=app");
-      await client.query("CREATE SCHEMA app");
-      const hint = { status: 1, stderr: expect.stringContaining("have their tables in the schema public") };
-      expect(exportOf(`${url}?schema=app`)).toMatchObject(hint);
-      expect(rollcall(["discover", `${url}?schema=app&service=shop`])).toMatchObject(hint);
+    it("can move the records to another schema, also out of an open table", async () => {
+      const { url, client } = await database("");
+      await client.query("CREATE SCHEMA app; GRANT SELECT ON rollcall_states TO PUBLIC");
       const file = exportOf(`${url}?schema=public`).stdout;
       expect(rollcall(["store", "import", `${url}?schema=app`, "--create"], file)).toMatchObject({ status: 0 });
-      expect(await keysIn({ url, schema: "app" })).toEqual(["real"]);
+      expect(await keysIn({ url: `${url}?schema=app` })).toEqual(["real"]);
     });
   });
 });

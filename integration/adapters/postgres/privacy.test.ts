@@ -1,5 +1,6 @@
 import { createLeaseTableSql, createStoreTablesSql, createTableSql } from "@rollcall/postgres";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it } from "vitest";
+import { warningsOf } from "../../../packages/core/test/support/url-forms.ts";
 import { postgres } from "./programs.ts";
 import {
   cart,
@@ -80,34 +81,40 @@ describe.skipIf(!postgres)("the data of users in PostgreSQL", async () => {
     }
   });
 
-  it("keeps the rights on tables that exist, with one warning whose SQL closes them", async () => {
+  const remedyIn = (message: string) => /^MISCONFIGURED: .* run: (.*)\.$/.exec(message)?.[1];
+
+  it("is not written to an open table of the store, until the SQL of the error has closed it", async () => {
     const sql = createStoreTablesSql({ tablePrefix: "old" });
     await admin.query(`${sql} GRANT SELECT ON old_states TO anon; GRANT UPDATE ON old_alarms TO PUBLIC; ${sql}`);
-    const warnings = async () => {
-      const [store, warn] = [storeWith({ url, tablePrefix: "old" }), vi.fn()];
-      await Promise.all([1, 2].map((key) => store.claim([cart(key)], { logger: { warn } })));
-      return warn.mock.calls.map(([, message]) => /REVOKE.*/.exec(message)?.[0]);
-    };
-    const mend = 'REVOKE ALL ON "old_states" FROM anon; REVOKE ALL ON "old_alarms" FROM PUBLIC;';
-    expect(await warnings()).toEqual([mend]);
-    await admin.query(mend);
-    expect(await warnings()).toEqual([]);
+    const claim = (store = storeWith({ url, tablePrefix: "old" })) => outcome(store.claim([cart(1)]));
+    const running = storeWith({ url, tablePrefix: "old" });
+    const remedy = 'REVOKE ALL ON "old_states" FROM anon; REVOKE ALL ON "old_alarms" FROM PUBLIC';
+    expect(remedyIn(await claim(running))).toBe(remedy);
+    expect((await admin.query("SELECT FROM old_states")).rowCount).toBe(0);
+    await admin.query(remedy);
+    expect(await claim(running)).toBe("fine");
     await admin.query("GRANT ALL ON old_states TO anon; ALTER TABLE old_states ENABLE ROW LEVEL SECURITY");
-    expect(await warnings()).toEqual([]);
+    expect(await claim()).toBe("fine");
     await admin.query("CREATE POLICY everyone ON old_states USING (true)");
-    expect(await warnings()).toHaveLength(1);
+    expect([remedyIn(await claim()), await claim(running)]).toEqual(['REVOKE ALL ON "old_states" FROM anon', "fine"]);
   });
 
-  it("causes one warning of the process for an open table of discovery or leases", async () => {
-    await admin.query(`${createTableSql({ table: "open" })} ${createLeaseTableSql({ table: "open_lease" })}
-      GRANT ALL ON open, open_lease TO visitor`);
-    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    const [discovery, lease] = [discoveryWith({ url, table: "open" }), leaseWith({ url, table: "open_lease" })];
-    for (const _ of [1, 2]) await discovery.lookup().then(() => lease.check?.());
-    expect(warn.mock.calls.map(([message]) => /ON "(.*)" FROM visitor/.exec(String(message))?.[1])).toEqual([
-      "open",
-      "open_lease",
-    ]);
+  it("is not written to an open table of leases, whose error also closes the tables of the store", async () => {
+    const options = { url, schema: "restored" };
+    await admin.query(`CREATE SCHEMA restored; ${createLeaseTableSql(options)} ${createStoreTablesSql(options)}
+      GRANT SELECT ON ALL TABLES IN SCHEMA restored TO PUBLIC`);
+    const lease = leaseWith(options);
+    const write = () => outcome(lease.values?.replace("cluster", "secret", { version: undefined }));
+    const refusal = await write();
+    expect((await admin.query("SELECT FROM restored.rollcall_lease")).rowCount).toBe(0);
+    await admin.query(remedyIn(refusal) ?? "");
+    expect([await write(), await outcome(storeWith(options).claim([cart(1)]))]).toEqual(["fine", "fine"]);
+  });
+
+  it("causes one warning of the process for an open listing, which stays in use", async () => {
+    await admin.query(`${createTableSql({ table: "open" })} GRANT ALL ON open TO visitor`);
+    const discovery = discoveryWith({ url, table: "open" });
+    const warnings = await warningsOf(() => discovery.lookup().then(() => discovery.lookup()));
+    expect(warnings).toEqual([expect.stringMatching(/^ROLLCALL_POSTGRES_OPEN_TABLE: .*ON "open" FROM visitor;$/)]);
   });
 });

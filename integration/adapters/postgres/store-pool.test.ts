@@ -93,17 +93,6 @@ describe.skipIf(!postgres)("a lone write with the pool of the application", asyn
     expect(await other.peek?.([cart(1)])).toEqual(["shared"]);
   });
 
-  // "BEGIN": inside a transaction block, it only warns. So the request's COMMIT ends that block.
-  it("outlasts a transaction that the application has left open", async () => {
-    const { pool, store, write } = start();
-    await write("before");
-    const writes = await writesTo(store, [cart(1)], { state: "after BEGIN" });
-    await pool.query("BEGIN");
-    expect(await store.commit(writes)).toEqual(["ok"]);
-    await pool.query("ROLLBACK");
-    expect(await seen("after BEGIN")).toEqual([[expect.any(Boolean), SETTINGS]]);
-  });
-
   it("names its record if that stays locked, and is fenced by a claim for which it has waited", async () => {
     const { store, write } = start();
     await write("before");

@@ -87,6 +87,11 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
     ["encrypted@127.0.0.1?sslmode=allow", FINE],
     ["unencrypted@127.0.0.1?sslmode=prefer", FINE],
     ["unencrypted@127.0.0.1?sslmode=require", /pg_hba/],
+    // Other clients ask for TLS in these words.
+    ["encrypted@127.0.0.1?tls=true", FINE],
+    ["unencrypted@127.0.0.1?tls=true", /pg_hba/],
+    ["unencrypted@127.0.0.1?useSSL=true", /pg_hba/],
+    ["unencrypted@127.0.0.1?ssl=true&sslmode=prefer", /pg_hba/],
     // Supabase: https://github.com/supabase/supabase/issues/27328
     ["encrypted@127.0.0.1?sslmode=require&supa=base-pooler.x&pgbouncer=true&connection_limit=1", FINE],
     ["encrypted@127.0.0.1?sslmode=no-verify", FINE],
@@ -234,7 +239,7 @@ describe.skipIf(!postgres)("a URL of PostgreSQL", async () => {
     expect(await listing).toBe("fine");
   });
 
-  it("of Prisma creates the table in its schema, unless the nodes already use another one", async () => {
+  it("of Prisma creates the table in its schema, unless a table with that name is further along the path", async () => {
     await admin.query(`CREATE SCHEMA "Shop"`);
     await lookup({ url: server.url(), table: "existing" });
     for (const table of ["existing", "fresh"]) await lookup({ url: `${server.url()}?schema=Shop`, table });
