@@ -129,7 +129,11 @@ describe("the records of actors", () => {
         `that ${fixture.commit} has written to the schema ${schema}, with ?schema=app in its URL, stay in use`,
         async ({ expect }) => {
           const { url = "" } = (await postgres.restore(fixture)).options;
-          await expectShop(expect, fixture, "postgres", { url: `${url}?schema=app` });
+          await expectShop(expect, fixture, "postgres", {
+            url: `${url}?schema=app`,
+            // Tables outside the schema of the URL need the option.
+            ...(schema !== "app" && { schema }),
+          });
           const sql = "SELECT DISTINCT schemaname FROM pg_tables WHERE tablename LIKE 'rollcall%'";
           expect(await queryPostgres(url, sql)).toEqual([{ schemaname: schema }]);
         },
@@ -147,7 +151,7 @@ describe("the records of actors", () => {
         await using store = postgresStore({ url: `${url}?schema=preview`, timeoutMs: IN_TIME_MS });
         await expect(store.keys({ collection: "orders/box", from: "", limit: 1 })).rejects.toMatchObject({
           code: "MISCONFIGURED",
-          message: expect.stringContaining("were created with another URL"),
+          message: expect.stringContaining('Set the option schema: "public"'),
         });
       },
     );
