@@ -237,10 +237,12 @@ describe.skipIf(!postgres)("a node on PostgreSQL", async () => {
       expect((await client.query("SELECT FROM pg_tables WHERE tablename LIKE 'rollcall%'")).rowCount).toBe(0);
     });
 
-    it("can move the records to another schema, also out of an open table", async () => {
+    it("can move the records to another schema, out of an open table that takes no import", async () => {
       const { url, client } = await database("");
       await client.query("CREATE SCHEMA app; GRANT SELECT ON rollcall_states TO PUBLIC");
       const file = exportOf(`${url}?schema=public`).stdout;
+      const refused = { status: 1, stderr: expect.stringContaining("REVOKE") };
+      expect(rollcall(["store", "import", url, "--replace"], file)).toMatchObject(refused);
       expect(rollcall(["store", "import", `${url}?schema=app`, "--create"], file)).toMatchObject({ status: 0 });
       expect(await keysIn({ url: `${url}?schema=app` })).toEqual(["real"]);
     });

@@ -14,13 +14,13 @@ export async function findTable(server: Server, ask: AskRow): Promise<Facts> {
   const { found, lent, table } = server;
   const id = `${literal(table.sql)}::regclass`;
   const query = `SELECT ${placeColumns(server)}, ${exposedTo(id)} AS exposed, current_setting('search_path') AS path,
-      CASE WHEN has_table_privilege(${id}, 'SELECT') THEN current_setting('role') END AS role
+      CASE WHEN has_table_privilege(${id}, 'INSERT') THEN current_setting('role') END AS role
     FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = ${id}`;
   const row = (await ask(query)) ?? {};
   await requirePlace(server, row, ask);
   found.schema ??= String(row.schema);
   lent.searchPath ??= String(row.path);
-  // A role without rights is that of a tenant. It fails this request, and must not fail all later requests too.
+  // A role that cannot write is that of a tenant. It fails this request, and must not fail all later requests too.
   if (row.role) lent.role ??= String(row.role);
   return { ...row, name: table.sql };
 }

@@ -110,7 +110,7 @@ export function storeOn(
   const tables = storeTables(checked);
   const service = `${schema === undefined ? "" : `${schema}.`}${tablePrefix}_states`;
   const found = serverOf(OWNER, options, { ...checked, service }, tables);
-  const server = { ...found, ...ofBackend, isOfCommand: command !== undefined };
+  const server = { ...found, ...ofBackend, isOfExport: acceptsReplica };
   const connections = shared ?? new Connections();
   connections.limitTo(server, shared ? 1 : 0);
   const ofActors = pool ? sessionsOf(pool, server) : sessionsTo(server, "records", REQUESTS.actors, connections);
