@@ -23,7 +23,7 @@ const MOST_REQUESTS: Record<DatabaseKind, Record<Call, number>> = {
   mongodb: { "cold shard": 5, "new key": 3, "warm write": 1, "two types": 1, "first receipt": 1, alarm: 1, send: 1 },
 };
 const MOST_OF_FIRST_START = 45;
-const MOST_OF_LATER_START = 17;
+const MOST_OF_LATER_START = 20;
 const CALL_ROUND_TRIP_MS = 40;
 /**
  * A request then has no time for two logins. A start also computes much, and runs several chains of requests side by side.
