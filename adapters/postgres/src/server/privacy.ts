@@ -3,8 +3,8 @@
  * on each new table, also on those of a restore.
  */
 import { emitWarning } from "@rollcall/core/adapter";
-import { misconfigured } from "../failures.js";
 import { exposedTo } from "./exposure.js";
+import { misconfigured } from "./refusal.js";
 import type { Server } from "./server.js";
 import { type AskRow, type Facts, literal, quoted } from "./table.js";
 
