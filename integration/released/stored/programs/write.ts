@@ -92,7 +92,11 @@ async function writeServer(kind: ServerKind, onEnd: Cleanup): Promise<void> {
 async function writeWithSchemaInUrl(schema: "app" | "public", onEnd: Cleanup): Promise<void> {
   const open = await start(POSTGRES, onEnd);
   const [place, copy] = [await open("written"), await open("copied")];
-  const withSchema = ({ options }: Place) => ({ url: `${options.url}?schema=app` });
+  // Tables outside the schema of the URL need the option.
+  const withSchema = ({ options }: Place) => ({
+    url: `${options.url}?schema=app`,
+    ...(schema !== "app" && { schema }),
+  });
   const parts = ["singleton"];
   if (schema === "app") await place.load("CREATE SCHEMA app");
   await withNode(load, "postgres", withSchema(place), (node) => writeShop(node, parts));
