@@ -1,6 +1,5 @@
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
 import { removed } from "@rollcall/core/adapter";
-import type { BackendContext } from "@rollcall/core/backend";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -11,6 +10,7 @@ import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
 import { postgresRegistration, WITHDRAWN } from "./registration.js";
 import { isServerFull } from "./server/capacity.js";
 import { describeQuery } from "./server/query-description.js";
+import type { OfBackend } from "./server/server.js";
 import { statementsOn } from "./statements.js";
 
 /**
@@ -26,7 +26,7 @@ export function postgresDiscovery(options: PostgresDiscoveryOptions): DefinedDis
 export function discoveryOn(
   options: PostgresDiscoveryOptions,
   shared?: Connections,
-  node?: BackendContext,
+  ofBackend?: OfBackend,
 ): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
   const { name, service, client, channel, ttlMs, timeoutMs } = checked;
@@ -36,7 +36,7 @@ export function discoveryOn(
   const backoffs = shared?.backoffs ?? new Map();
   const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, "discovery", 2, shared, backoffs);
   const listening = client ? sessions : sessionsTo(checked, "discovery", Infinity, undefined, backoffs);
-  const run = statementsOn(sessions, { ...checked, node });
+  const run = statementsOn(sessions, { ...checked, ...ofBackend });
 
   const hosts = () => destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client);
   return defineDiscovery({

@@ -45,13 +45,14 @@ export function postgresBackend(options: PostgresBackendOptions): Backend {
     open(node) {
       const { system } = node;
       const connections = new Connections();
+      const ofBackend = { node, lent: {} };
       const named = { ...shared, service: service ?? system };
       const ofLeases = timeoutMs ? { ...shared, timeoutMs: Math.min(timeoutMs, LEASE_TIMEOUT_MS) } : shared;
-      const leaseOf = (service: string) => leaseOn({ ...ofLeases, service }, connections, node);
+      const leaseOf = (service: string) => leaseOn({ ...ofLeases, service }, connections, ofBackend);
       return {
-        discovery: discoveryOn(named, connections, node),
+        discovery: discoveryOn(named, connections, ofBackend),
         lease: leaseOf(named.service),
-        store: storeOn(shared, connections, undefined, node),
+        store: storeOn(shared, connections, undefined, ofBackend),
         sharedStore: { service: named.service, separatedBy: "another database or schema", leaseOf },
         dispose: () => connections.end(),
       };
