@@ -4,7 +4,6 @@ import { shownUrl } from "@rollcall/core/adapter";
 import Consul from "consul";
 import { MAX_RESPONSE_MIB, RESPONSE_TOO_LARGE } from "./consul-error.js";
 import type { CheckedOptions, ConsulClient } from "./options.js";
-import { hasQuery } from "./servers.js";
 import { TlsAgent } from "./tls-agent.js";
 
 /** The client for one agent or server. */
@@ -12,8 +11,6 @@ export interface Connection {
   readonly client: ConsulClient;
   /** Address of the agent for messages, without user name and password. */
   readonly server: string;
-  /** Whether its URL has a `?` or `#`. */
-  readonly hasQuery?: boolean;
   /** Closes the sockets that wait for the next request. */
   closeIdle(): void;
   close(): void;
@@ -67,11 +64,10 @@ function connect(given: string, { client, tls, namespace, auth }: CheckedOptions
   };
   const own = new Consul(options);
   correctRequests(own);
-  const server = socketPath === undefined ? shownUrl(url.href.replace(/\/?(#.*)?$/s, "")) : given;
+  const server = socketPath === undefined ? shownUrl(url.href.replace(/\/$/, "")) : given;
   return {
     client: own,
     server,
-    hasQuery: hasQuery(given),
     closeIdle() {
       for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
     },

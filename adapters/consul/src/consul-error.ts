@@ -1,6 +1,5 @@
 import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
 import type { SettingNames } from "./environment.js";
-import { WITHOUT_QUERY } from "./servers.js";
 import { TLS_OPTION_FAILED } from "./tls-agent.js";
 
 /** The request that failed, for the message. */
@@ -16,8 +15,6 @@ export interface Asked {
   /** Whether the request had a token. */
   readonly withToken: boolean;
   readonly names: SettingNames;
-  /** Whether the URL of the agent has a `?` or `#`. */
-  readonly hasQuery?: boolean;
 }
 
 /** What the client throws: a network error, or an error with the answer that it rejected. */
@@ -70,12 +67,9 @@ export function noLeader(asked: Asked): DiscoveryError {
 }
 
 function failure([code, message, retryable]: Verdict, asked: Asked, cause?: Error & { code?: string }): DiscoveryError {
-  const { adapter, hasQuery, names, server, what } = asked;
+  const { adapter } = asked;
   const details = { adapter, ...(cause && { cause }), ...(retryable !== undefined && { retryable }) };
-  const ofQuery = `${what} at ${server} failed, because ${names.url} has a ? or #. ${WITHOUT_QUERY}.`;
-  // With such a URL, the agent responds with its start page, or with a redirect to it.
-  const isDueToQuery = hasQuery && (code === "INVALID_RESPONSE" || code === "MISCONFIGURED") && !cause?.code;
-  return new DiscoveryError(code, `${adapter}: ${isDueToQuery ? ofQuery : message}`, details);
+  return new DiscoveryError(code, `${adapter}: ${message}`, details);
 }
 
 function refused({ response }: Thrown, { server, what, needs, withToken, names }: Asked): Verdict {

@@ -21,7 +21,7 @@ import {
 import { refuseIgnoredScope } from "./client-scope.js";
 import { type Environment, readEnvironment, type SettingNames, settingNames } from "./environment.js";
 import { Servers, urlsIn, type WithServers } from "./servers.js";
-import { checkQueries, URL_RULE, warnOfVariablesBesideUrl } from "./url-parts.js";
+import { refuseQueries, URL_RULE, warnOfVariablesBesideUrl } from "./url-parts.js";
 
 /** What is used of a client of the package `consul`. */
 export interface ConsulClient {
@@ -340,7 +340,7 @@ function checkConnection<Options extends ConnectionOptions, Defaults extends Par
     const isPair = (tls.cert === undefined) === (tls.key === undefined);
     requireOption(owner, "tls", isPair, "given both cert and key, or neither");
   }
-  checkQueries(servers.urls);
+  refuseQueries(owner, source, servers.urls);
   if (options?.url !== undefined) warnOfVariablesBesideUrl(servers.urls, options);
   const { auth } = environment;
   const names = settingNames(options, environment);

@@ -6,13 +6,6 @@ export function urlsIn(url: unknown): string[] {
   return [url].flat().flatMap((each) => String(each).split(/,\s*(?=(?:https?|unix):)/i));
 }
 
-/** The client appends the path of each request to the URL, so after a `?` or `#`, no request reaches Consul's API. */
-export function hasQuery(url: string): boolean {
-  return /^https?:.*[?#]/is.test(url);
-}
-
-export const WITHOUT_QUERY = "Remove that part, and use the options datacenter, namespace, partition and token";
-
 /** Which of several agents or servers is asked first. All sessions of a discovery share it, so only one waits for a lost server. */
 export class Servers {
   readonly urls: readonly string[];

@@ -1,19 +1,19 @@
 import Consul from "consul";
-import { expect, it, vi } from "vitest";
-import { consulLease } from "../src/index.js";
+import { expect, it } from "vitest";
+import { consulDiscovery, consulLease } from "../src/index.js";
+
+const clientWith = (defaults: object) => ({ service: "orders", client: new Consul({ defaults } as object) });
 
 // lib/utils.js of the package consul adds `dc` and `partition` in `options`, which `_get` and `_put` do not call.
-it.for([
-  [{ partition: "staging" }, {}, 1],
-  [{ partition: "staging" }, { partition: "staging" }, 0],
-  [{ dc: "east" }, {}, 1],
-] as const)(
-  "a lease with a client of the defaults %j and the options %j warns %i times",
-  async ([defaults, more, times]) => {
-    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    await consulLease({ service: "orders", client: new Consul({ defaults } as object), ...more })[
-      Symbol.asyncDispose
-    ]();
-    expect(warn).toHaveBeenCalledTimes(times);
-  },
-);
+it.for(["partition", "dc"])("a client with defaults.%s is refused wherever that would not apply", (field) => {
+  const options = clientWith({ [field]: "staging" });
+  const refusal = new RegExp(`client must be without defaults.${field}, .*To keep the present data, pass a client`);
+  expect(() => consulLease(options)).toThrow(refusal);
+  expect(() => consulDiscovery({ ...options, register: "catalog" })).toThrow(refusal);
+  expect(() => consulDiscovery({ ...options, peer: "west" })).toThrow(refusal);
+  expect(() => consulDiscovery(options)).not.toThrow();
+});
+
+it("a client with defaults.partition is accepted beside the option partition", () => {
+  expect(() => consulLease({ ...clientWith({ partition: "staging" }), partition: "staging" })).not.toThrow();
+});

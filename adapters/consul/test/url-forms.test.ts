@@ -8,9 +8,10 @@ const withOptions = (options: Partial<ConsulDiscoveryOptions>) => (url: string) 
 const PLAIN = "http://consul.test:8500";
 const SECURE = "https://consul.test:8501";
 const PLAIN_TEXT =
-  "URL_TLS: consul: the variable CONSUL_HTTP_SSL beside a URL is not used, so this node connects without TLS";
+  "UNUSED_PART: consul: the variable CONSUL_HTTP_SSL beside a URL is not used, so this node connects without TLS";
+const QUERY = "must be without a ? or #. Remove that part, and use the options datacenter";
 const NAMESPACE =
-  "OTHER_PLACE: consul: the variable CONSUL_NAMESPACE beside a URL is not used, so this node uses the namespace of its token. To keep the present data";
+  "UNUSED_PART: consul: the variable CONSUL_NAMESPACE beside a URL is not used, so this node uses the namespace of its token. To keep the present data";
 
 testUrlForms("Consul's option url", withOptions({}), [
   { url: PLAIN },
@@ -32,12 +33,9 @@ testUrlForms("Consul's option url", withOptions({}), [
   { url: SECURE, env: { CONSUL_CLIENT_CERT: "/a.pem", CONSUL_CLIENT_KEY: "/a.key" }, warns: ["tls.cert"] },
   { url: SECURE, env: { CONSUL_TLS_SERVER_NAME: HIDDEN }, warns: ["tls.servername"] },
   { url: SECURE, env: { CONSUL_HTTP_SSL_VERIFY: "false" }, warns: ["tls.rejectUnauthorized"] },
-  { url: `${PLAIN},${PLAIN}?token=${HIDDEN}`, warns: ["the text after the ? or # in URL 2 is not used"] },
-  {
-    url: `${PLAIN}?dc=${HIDDEN}`,
-    warns: ["cannot reach that agent. Remove that part, and use the options datacenter"],
-  },
-  { url: `${PLAIN}/#${HIDDEN}`, warns: ["the text after the ? or # in the URL"] },
+  { url: `${PLAIN},${PLAIN}?token=${HIDDEN}`, refused: QUERY },
+  { url: `${PLAIN}?dc=${HIDDEN}`, refused: QUERY },
+  { url: `${PLAIN}/#${HIDDEN}`, refused: QUERY },
   { url: `"${PLAIN}"`, refused: "It is in quotes" },
   { url: "", refused: "It is empty" },
   { url: "consul.test:8500", refused: "does not begin with a scheme" },
@@ -71,7 +69,7 @@ testUrlForms("discoveryFromUrl", (url) => discoveryFromUrl(url, [consulAdapter])
   { url: "consul://consul.test/orders", env: { CONSUL_HTTP_SSL: "true" }, warns: [PLAIN_TEXT] },
   { url: "consul:orders", env: { CONSUL_HTTP_ADDR: '"consul.test:8500"' }, refused: "Remove the quotes" },
   { url: "consul:orders", env: { CONSUL_HTTP_SSL: "true " }, refused: "Remove the white space" },
-  { url: "consul:orders", env: { CONSUL_HTTP_ADDR: `${PLAIN}?dc=dc2` }, warns: ["cannot reach that agent"] },
+  { url: "consul:orders", env: { CONSUL_HTTP_ADDR: `${PLAIN}?dc=dc2` }, refused: `CONSUL_HTTP_ADDR ${QUERY}` },
 ]);
 
 it("the description of Consul's query has no white space from around the URLs", async () => {

@@ -1,8 +1,10 @@
 import { type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
-import { consulBackend, consulDiscovery } from "@rollcall/consul";
-import { assert, describe, expect, it } from "vitest";
+import { faultProxy } from "@rollcall/conformance";
+import { consulBackend } from "@rollcall/consul";
+import { assert, describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
+import { expectRefusedStart, problemOf } from "../refused-start.ts";
 import { consul } from "./program.ts";
 
 async function start(options: Parameters<typeof consulBackend>[0], warnings: string[]): Promise<ClusterSystem> {
@@ -14,44 +16,53 @@ async function start(options: Parameters<typeof consulBackend>[0], warnings: str
   });
 }
 
-/** The result of the check that a node makes at its start. A node gives no sign that the check has ended without a warning. */
-async function check(url: string[]): Promise<string | undefined> {
-  await using backend = consulBackend({ url }).open({ system: "orders" });
-  return await Object(backend).checkSetup(new AbortController().signal);
+const check = (url: string[]) => problemOf(consulBackend({ url }));
+const OTHER_DATACENTER = "the option datacenter is not dc1, where this node's agent keeps the member list";
+
+/** An agent that accepts connections, and never responds. */
+async function silentBefore({ port }: ConsulServer): Promise<string> {
+  const proxy = await faultProxy({ port });
+  onTestFinished(() => proxy[Symbol.asyncDispose]());
+  proxy.stall();
+  return `http://${proxy.host}:${proxy.port}`;
 }
 
 describe.skipIf(!consul)("a Consul backend", { timeout: 120_000 }, () => {
   // Consul's API, "List Datacenters": the request needs no ACL, and the list is sorted by the round trip time.
-  it("warns if its datacenter is not that of its agent, and only then", async () => {
+  it("refuses the start if its datacenter is not that of its agent, and only then", async () => {
     assert(consul);
     await using server = await ConsulServer.start(consul);
-    const [same, other]: [string[], string[]] = [[], []];
-    await using _fitting = await start({ url: server.url, datacenter: "DC1", service: "fitting" }, same);
-    await using _elsewhere = await start({ url: server.url, datacenter: "dc2" }, other);
-    await expect.poll(() => other.join()).toContain("the option datacenter is dc2, but the member list stays in dc1");
-    expect(same.join()).not.toContain("the member list stays");
+    await expectRefusedStart(consulBackend({ url: server.url, datacenter: "dc2" }), OTHER_DATACENTER);
+    expect(await problemOf(consulBackend({ url: server.url, datacenter: "DC1" }))).toBeUndefined();
   });
 
   it("asks the agent of its leases, because the member list lies there", async () => {
     assert(consul);
     await using server = await ConsulServer.start(consul);
-    const warnings: string[] = [];
-    const url = `http://127.0.0.1:${await freePort()}`;
-    await using _system = await start({ url, datacenter: "dc2", lease: { url: server.url } }, warnings);
-    await expect.poll(() => warnings.join()).toContain("the member list stays in dc1");
+    const options = { url: `http://127.0.0.1:${await freePort()}`, lease: { url: server.url } };
+    expect(await problemOf(consulBackend({ ...options, datacenter: "dc2" }))).toContain(OTHER_DATACENTER);
+    expect(await problemOf(consulBackend({ ...options, datacenter: "dc1" }))).toBeUndefined();
   });
 
-  it("warns if its list of URLs names two unrelated servers, and names both", async () => {
+  it("refuses the start if its list of URLs names two unrelated servers, also beside a silent one", async () => {
     assert(consul);
     await using first = await ConsulServer.start(consul);
     await using second = await ConsulServer.start(consul);
-    const warnings: string[] = [];
     const dead = `http://127.0.0.1:${await freePort()}`;
-    await using _system = await start({ url: [first.url, dead, second.url].join() }, warnings);
-    await expect.poll(() => warnings.join()).toContain(`${first.url} and ${second.url} belong to two Consul clusters`);
+    const problem = `${[first.url, second.url].sort().join(" and ")} belong to two Consul clusters`;
+    await expectRefusedStart(consulBackend({ url: [first.url, dead, second.url].join() }), problem);
+    await expectRefusedStart(consulBackend({ url: [await silentBefore(first), first.url, second.url] }), problem);
   });
 
-  it("does not warn of two names of one server, or of a dead server in its list", async () => {
+  it("forms a cluster while one listed agent is silent", async () => {
+    assert(consul);
+    await using server = await ConsulServer.start(consul);
+    const url = [server.url, await silentBefore(server)].join();
+    await using system = await start({ url, register: "catalog", datacenter: "dc1" }, []);
+    await system.cluster.joined();
+  });
+
+  it("accepts two names of one server, and a dead server in its list", async () => {
     assert(consul);
     // The check needs no token.
     await using server = await ConsulServer.start(consul, { managementToken: crypto.randomUUID() });
@@ -60,6 +71,15 @@ describe.skipIf(!consul)("a Consul backend", { timeout: 120_000 }, () => {
     expect(await check([dead, server.url])).toBeUndefined();
     // The node repeats a check that fails.
     await expect(check([dead, dead])).rejects.toThrow();
+  });
+
+  it("does not refuse a client for its datacenter, because a client is not in the member list", async () => {
+    assert(consul);
+    await using server = await ConsulServer.start(consul);
+    const backend = consulBackend({ url: server.url, datacenter: "dc2" });
+    await using _client = await ClusterSystem.start("orders", (settings) => {
+      Object.assign(settings, { backend, client: true, logger: quietLogger });
+    });
   });
 
   it("joins a node with another tag, and both nodes name the two tags", async () => {
@@ -73,15 +93,4 @@ describe.skipIf(!consul)("a Consul backend", { timeout: 120_000 }, () => {
     const naming = () => warnings.filter((line) => line.includes("production") && line.includes("staging"));
     await expect.poll(naming).toHaveLength(2);
   });
-});
-
-it.skipIf(!consul)("a lookup in Consul names the cause if its URL has a query or a fragment", async () => {
-  assert(consul);
-  await using server = await ConsulServer.start(consul);
-  for (const rest of ["?dc=s3cr3t", "/#s3cr3t"]) {
-    await using discovery = consulDiscovery({ service: "orders", url: server.url + rest });
-    const failure = await discovery.lookup().then(String, String);
-    expect(failure).toContain("because the option url has a ? or #. Remove that part, and use the options datacenter");
-    expect(failure + discovery.describeQuery?.()).not.toContain("s3cr3t");
-  }
 });
