@@ -28,6 +28,8 @@ export interface ConnectRequest<T> {
   readonly signal?: AbortSignal;
   /** The member that has failed most recently. It is tried last. */
   readonly suspect?: string | undefined;
+  /** The members to try, by their names from {@link serversOf}. Default: all. */
+  readonly servers?: readonly string[];
   /** The first request. If a member cannot answer it, the next one is tried. */
   readonly ask: (etcd: EtcdApi) => Promise<T>;
 }
@@ -39,12 +41,12 @@ export interface ConnectRequest<T> {
  */
 export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Connected<T>> {
   const { name, options, signal } = request;
-  const { random = systemRandom, folder, client, srv } = options;
+  const { random = systemRandom, folder, client } = options;
   const { user, tls } = await currentAccess(name, options);
-  const urls = srv === undefined ? options.urls : await serversInDns(name, { ...options, srv }, signal);
+  const servers = request.servers ?? (await serversOf(name, options, signal));
   const members = client && membersOf(client);
   const rank = (url: string) => Number(url === request.suspect);
-  const order = shuffled(members?.keys() ?? urls, random).sort((a, b) => rank(a) - rank(b));
+  const order = shuffled(servers, random).sort((a, b) => rank(a) - rank(b));
   const connect = async (url: string) => {
     const attempt = { name, url, folder, username: user?.username, permission: request.permission };
     const failure = (error: unknown) => failureOf(error, attempt);
@@ -72,6 +74,21 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
     }
   };
   return askServers(name, order, connect, signal);
+}
+
+/**
+ * The members that the option `url`, `srv` or `client` leads to, by their names in messages.
+ *
+ * @throws DiscoveryError `UNAVAILABLE` if DNS names none; the signal's reason when it aborts
+ */
+export async function serversOf(
+  name: string,
+  options: CheckedOptions,
+  signal?: AbortSignal,
+): Promise<readonly string[]> {
+  const { client, srv, urls } = options;
+  if (client) return [...membersOf(client).keys()];
+  return srv === undefined ? urls : serversInDns(name, { ...options, srv }, signal);
 }
 
 /** How long {@link connectToEtcd} may take if each server uses up its time-outs, in milliseconds. */

@@ -56,8 +56,8 @@ export interface EtcdDiscoveryOptions extends AdapterOptions {
   readonly client?: Etcd3Client;
   /**
    * Whether to keep the keys inside the namespace of `client`, if you have made that client with `namespace()`. All
-   * nodes need the same value, or they do not find each other. If the client has a namespace, the process warns until
-   * you set this option. Default `false`.
+   * nodes need the same value, or they do not find each other. If the client has a namespace, you have to set this
+   * option. Default `false`.
    */
   readonly useNamespace?: boolean;
   /** First part of every key. Instances are at `<prefix>/<service>/<id>`. Default `rollcall`. */

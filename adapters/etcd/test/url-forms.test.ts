@@ -7,7 +7,7 @@ const withOptions = (options: Partial<EtcdDiscoveryOptions>) => (url: string) =>
 const PLAIN = "http://etcd.test:2379";
 const SECURE = "https://etcd.test:2379";
 const ENDPOINTS =
-  "OTHER_PLACE: etcd: the variable ETCDCTL_ENDPOINTS is not used, so this node uses the default server on this machine. To keep the present data, set the option url to http://127.0.0.1:2379";
+  "etcd: the variable ETCDCTL_ENDPOINTS is not used. Without it, this node uses the default server on this machine. To keep the present data, set the option url to http://127.0.0.1:2379";
 const NO_LOGIN = "the variable ETCDCTL_USER is not used, so this node does not log in";
 
 testUrlForms("etcd's option url", withOptions({}), [
@@ -18,7 +18,7 @@ testUrlForms("etcd's option url", withOptions({}), [
   { url: PLAIN, env: { ETCDCTL_CACERT: "/ca.pem" }, from: "etcdctl ignores a CA for http:, too" },
   { url: SECURE, env: { ETCDCTL_INSECURE_SKIP_TLS_VERIFY: "false" } },
   { url: PLAIN, env: { ETCDCTL_USER: `root:${HIDDEN}` }, warns: [NO_LOGIN] },
-  { url: SECURE, env: { ETCDCTL_CACERT: `/${HIDDEN}` }, warns: ["URL_TLS: etcd: the variable ETCDCTL_CACERT"] },
+  { url: SECURE, env: { ETCDCTL_CACERT: `/${HIDDEN}` }, warns: ["UNUSED_PART: etcd: the variable ETCDCTL_CACERT"] },
   { url: SECURE, env: { ETCDCTL_CERT: "/a.pem", ETCDCTL_KEY: "/a.key" }, warns: ["the default of tls.cert"] },
   { url: SECURE, env: { ETCDCTL_INSECURE_SKIP_TLS_VERIFY: "true" }, warns: ["tls.rejectUnauthorized"] },
   { url: "a.test:2379,b.test:2379", from: "ETCDCTL_ENDPOINTS", refused: "does not begin with a scheme" },
@@ -48,8 +48,11 @@ testUrlForms("backendFromUrl", (url) => backendFromUrl(url, [etcdAdapter]), [
   { url: "etcd:orders", env: { ETCDCTL_ENDPOINTS: "localhost:2379" } },
   { url: "etcd:orders?srv=example.test", env: { ETCDCTL_DISCOVERY_SRV: "example.test" } },
   { url: "etcd://etcd.test/orders?tls=false", env: { ETCDCTL_CACERT: "/ca.pem" } },
-  { url: "etcd:orders", env: { ETCDCTL_ENDPOINTS: `https://${HIDDEN}:2379` }, warns: [ENDPOINTS] },
-  { url: "etcd:orders", env: { ETCDCTL_DISCOVERY_SRV: HIDDEN }, warns: ["ETCDCTL_DISCOVERY_SRV"] },
+  { url: "etcd:orders", env: { ETCDCTL_ENDPOINTS: `https://${HIDDEN}:2379` }, refused: ENDPOINTS },
+  { url: "etcd:orders", env: { ETCDCTL_DISCOVERY_SRV: HIDDEN }, refused: "ETCDCTL_DISCOVERY_SRV" },
+  { url: "etcd:orders", env: { ETCDCTL_CACERT: `/${HIDDEN}` }, refused: "to the default server without TLS. To keep" },
+  { url: "etcd:orders", env: { ETCDCTL_CACERT: "/ca.pem", ETCDCTL_ENDPOINTS: "http://127.0.0.1:2379" } },
+  { url: "etcd://127.0.0.1:2379/orders", env: { ETCDCTL_ENDPOINTS: "https://other.test:2379" } },
   { url: "etcd://etcd.test/orders", env: { ETCDCTL_CACERT: "/ca.pem" }, warns: ["connects without TLS"] },
   { url: "etcd://etcd.test/orders?tls=true", env: { ETCDCTL_CACERT: "/ca.pem" }, warns: ["the default of tls.ca"] },
   { url: "etcd://etcd.test/orders?namespace=shop", refused: "has no option namespace" },
@@ -57,5 +60,5 @@ testUrlForms("backendFromUrl", (url) => backendFromUrl(url, [etcdAdapter]), [
 
 testUrlForms("discoveryFromUrl", (url) => discoveryFromUrl(url, [etcdAdapter])[Symbol.asyncDispose]?.(), [
   { url: "etcd://etcd.test/orders?tls=true" },
-  { url: "etcd:orders", env: { ETCDCTL_ENDPOINTS: `${HIDDEN}:2379` }, warns: [ENDPOINTS] },
+  { url: "etcd:orders", env: { ETCDCTL_ENDPOINTS: `${HIDDEN}:2379` }, refused: ENDPOINTS },
 ]);

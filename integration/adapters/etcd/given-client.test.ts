@@ -1,7 +1,7 @@
 import { systemClock } from "@rollcall/core";
 import { etcdBackend, etcdDiscovery, etcdLease } from "@rollcall/etcd";
 import { Etcd3 } from "etcd3";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Etcd3Requests } from "../../../adapters/etcd/src/api/etcd3-requests.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { EtcdServer } from "../../harness/servers/etcd.ts";
@@ -42,18 +42,16 @@ for (const { name, program } of await etcdVersions()) {
     });
 
     // lib/namespace.js of etcd3 1.1 keeps the prefix in the member `prefix`, and its `kv` does not apply it.
-    it("keeps all keys in its namespace with useNamespace, and warns without it", async ({ onTestFinished }) => {
+    it("keeps all keys in its namespace with useNamespace, and demands a choice", async ({ onTestFinished }) => {
       const { client } = (await begin(onTestFinished)).open();
       const open = (name: string, more = {}) =>
         etcdBackend({ client: client.namespace("東京/").namespace(name), timeoutMs: IN_TIME_MS, ...more }).open({
           system: "orders",
         });
-      const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+      expect(() => open("unused/")).toThrow("To keep the present keys, which lie outside it, set useNamespace: false");
       await using staging = open("staging/", { useNamespace: true });
       await using production = open("production/", { useNamespace: true });
-      await using unused = open("unused/");
-      const warnings = warn.mock.calls.map(([text]) => text);
-      warn.mockRestore();
+      await using unused = open("unused/", { useNamespace: false });
       await (staging.discovery as ReturnType<typeof etcdDiscovery>).announce(SELF);
       await staging.lease?.acquire("billing", { owner: "a" });
       await staging.lease?.values?.replace("record", "{}", { version: undefined });
@@ -61,7 +59,6 @@ for (const { name, program } of await etcdVersions()) {
         [[SELF], [], []],
       );
       expect((await client.getAll().keys()).filter((key) => !key.startsWith("東京/staging/rollcall/"))).toEqual([]);
-      expect(warnings).toEqual([expect.stringContaining("東京/unused/")]);
     });
 
     it("confirms a value whose write the client has sent twice", async ({ onTestFinished }) => {

@@ -59,6 +59,7 @@ export interface Etcd3CallOptions {
 
 /** The used part of the header of a response. */
 export interface Etcd3Header {
+  readonly cluster_id?: string;
   readonly revision: string;
 }
 

@@ -1,5 +1,6 @@
 /** The gRPC status codes that etcd uses; see https://grpc.github.io/grpc/core/md_doc_statuscodes.html. */
 export const STATUS = Object.freeze({
+  CANCELLED: 1,
   INVALID_ARGUMENT: 3,
   DEADLINE_EXCEEDED: 4,
   PERMISSION_DENIED: 7,
