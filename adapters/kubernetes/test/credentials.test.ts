@@ -68,7 +68,7 @@ describe("the service account", () => {
   });
 
   it("the kubeconfig in KUBECONFIG is used in a pod, unless it is missing", async () => {
-    const server = { server: "https://k:6443", token: "t" };
+    const server = { server: "https://k:6443", token: "t", namespace: "shop" };
     const serviceAccountPath = await mounted();
     setEnvironment({ ...IN_POD, KUBECONFIG: await kubeconfigFile(await folder(onTestFinished), server) });
     expect(await load({ serviceAccountPath })).toMatchObject({ url: "https://k:6443", token: "t" });
@@ -231,14 +231,20 @@ describe("kubeconfigs", () => {
     for (const file of ["ca", "cert", "key", "token"]) await writeFile(join(directory, "pki", file), `${file} 1`);
     const kubeconfig = await kubeconfigFile(directory, {
       server: "https://k:6443",
-      cluster: { "certificate-authority": "pki/ca", "tls-server-name": "kubernetes", "insecure-skip-tls-verify": true },
+      cluster: { "certificate-authority": "pki/ca", "tls-server-name": "kubernetes" },
       user: { "client-certificate": "pki/cert", "client-key": "pki/key", tokenFile: "pki/token" },
     });
     const loader = connectionLoader("k", checkOptions({ service: "orders", kubeconfig }));
-    const expected = { ca: "ca 1", cert: "cert 1", key: "key 1", servername: "kubernetes", insecure: true };
+    const expected = { ca: "ca 1", cert: "cert 1", key: "key 1", servername: "kubernetes" };
     expect(await loader()).toMatchObject({ ...expected, token: "token 1" });
     await writeFile(join(directory, "pki", "token"), "token 2");
     expect(await loader()).toMatchObject({ ...expected, token: "token 2" });
+  });
+
+  it("insecure-skip-tls-verify turns off the check of the certificate", async () => {
+    const parts = { server: "https://k:6443", cluster: { "insecure-skip-tls-verify": true } };
+    const kubeconfig = await kubeconfigFile(await folder(onTestFinished), parts);
+    expect(await load({ kubeconfig })).toMatchObject({ insecure: true });
   });
 
   it.each<[string, string, RegExp]>([

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import { backendFromUrl, discoveryFromUrl } from "@rollcall/core";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { HIDDEN, testUrlForms, warningsOf } from "../../../packages/core/test/support/url-forms.js";
+import { HIDDEN, testUrlForms } from "../../../packages/core/test/support/url-forms.js";
 import { kubernetesAdapter } from "../src/index.js";
 import { folder, kubeconfigText } from "./support/kubeconfig-file.js";
 
@@ -21,7 +21,7 @@ const KUBECONFIGS = {
 };
 
 /**
- * Makes one lookup, because the adapter reads its credentials only then, and returns the description of the query. The
+ * Makes lookups, because the adapter reads its credentials only then, and returns the description of the query. The
  * server closes each connection. Paths are relative to a folder with the files above, and with a service account of the
  * namespace `staging`.
  */
@@ -42,6 +42,8 @@ async function lookUp(url: string): Promise<string | undefined> {
   const whole = `${inFolder(url)}${url.includes("?") ? "&" : "?"}serviceAccountPath=${directory}`;
   const discovery = discoveryFromUrl(whole, [kubernetesAdapter]);
   onTestFinished(() => discovery[Symbol.asyncDispose]?.());
+  // A node repeats a lookup that has failed, so a refusal has to last.
+  await discovery.lookup().catch(() => {});
   await discovery.lookup().catch((error) => {
     if (error.code !== "UNAVAILABLE") throw error;
   });
@@ -55,9 +57,8 @@ const inPod = (KUBECONFIG: string, POD_NAMESPACE = "") => ({
 });
 const outside = (KUBECONFIG: string) => ({ KUBERNETES_SERVICE_HOST: "", KUBECONFIG });
 const DEFAULT_NAMESPACE =
-  "OTHER_PLACE: kubernetes: the pod's namespace is not used, so this node uses the namespace default";
-const ANY_CERTIFICATE =
-  "URL_TLS: kubernetes: the certificate-authority in the kubeconfig is not used, so this node accepts any certificate";
+  'would use the namespace default, and not that of its pod. To keep the present leases, set the option namespace to "default"';
+const ANY_CERTIFICATE = "although the cluster has a certificate-authority; remove insecure-skip-tls-verify";
 
 testUrlForms("a lookup in Kubernetes", lookUp, [
   { url: "k8s:orders", env: inPod("") },
@@ -71,14 +72,14 @@ testUrlForms("a lookup in Kubernetes", lookUp, [
   { url: "k8s:orders", env: outside("named.yaml") },
   { url: "k8s:orders", env: outside("insecure.yaml") },
   { url: "k8s:orders", env: outside(`missing.yaml${delimiter}shop.yaml`) },
-  { url: "k8s:orders", env: inPod("bare.yaml"), warns: [DEFAULT_NAMESPACE] },
-  { url: "k8s:orders", env: inPod("bare.yaml", HIDDEN), warns: [DEFAULT_NAMESPACE] },
-  { url: "k8s:orders?kubeconfig=bare.yaml", env: inPod(""), warns: [DEFAULT_NAMESPACE] },
-  { url: "k8s:orders", env: outside("insecure-ca.yaml"), warns: [ANY_CERTIFICATE] },
-  { url: "k8s:orders", env: outside("insecure-ca-file.yaml"), warns: [ANY_CERTIFICATE] },
-  { url: "k8s:orders", env: inPod('"shop.yaml"'), warns: ["KUBECONFIG is not used, so this node uses the pod's"] },
-  { url: "k8s:orders", env: inPod("shop.yaml "), warns: ["a path with white space"] },
-  { url: "k8s:orders", env: outside(`shop.yaml${delimiter} bare.yaml`), warns: ["uses only the other files"] },
+  { url: "k8s:orders", env: inPod("bare.yaml"), refused: DEFAULT_NAMESPACE },
+  { url: "k8s:orders", env: inPod("bare.yaml", HIDDEN), refused: DEFAULT_NAMESPACE },
+  { url: "k8s:orders?kubeconfig=bare.yaml", env: inPod(""), refused: DEFAULT_NAMESPACE },
+  { url: "k8s:orders", env: outside("insecure-ca.yaml"), refused: ANY_CERTIFICATE },
+  { url: "k8s:orders", env: outside("insecure-ca-file.yaml"), refused: ANY_CERTIFICATE },
+  { url: "k8s:orders", env: inPod('"shop.yaml"'), refused: "has quotes around it, so this node would use the pod's" },
+  { url: "k8s:orders", env: inPod("shop.yaml "), refused: "KUBECONFIG has white space around it" },
+  { url: "k8s:orders", env: outside(`shop.yaml${delimiter} bare.yaml`), refused: "would use only the other files" },
   { url: "k8s:orders", env: outside("proxy.yaml"), refused: "proxy-url is not supported" },
   { url: "k8s:orders?context=other", env: outside("shop.yaml"), refused: 'it has no context "other"' },
 ]);
@@ -91,7 +92,7 @@ testUrlForms("backendFromUrl", (url) => backendFromUrl(url, [kubernetesAdapter])
   { url: "k8s:shop/orders?insecure=true", refused: "has no option insecure" },
 ]);
 
-it("a pod whose kubeconfig names no namespace stays in the namespace default, where its leases are", async () => {
+it("a pod whose kubeconfig names no namespace keeps its leases with the option that the refusal names", async () => {
   for (const [name, value] of Object.entries(inPod("bare.yaml"))) vi.stubEnv(name, value);
-  await warningsOf(async () => expect(await lookUp("k8s:orders")).toContain("in the namespace default"));
+  expect(await lookUp("k8s:orders?namespace=default")).toContain("in the namespace default");
 });

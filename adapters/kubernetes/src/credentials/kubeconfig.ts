@@ -6,7 +6,6 @@ import type { Connection } from "./connection.js";
 import type { CredentialFiles, FileUse } from "./credential-files.js";
 import type { ExecCredentials, ExecStatus } from "./exec-credentials.js";
 import { type Cluster, type Context, type KubeconfigFile, readKubeconfigs, type User } from "./kubeconfig-files.js";
-import { refuseUncheckedCa } from "./unused-settings.js";
 
 type Fail = (what: string) => never;
 
@@ -60,7 +59,12 @@ export async function kubeconfig(
     return file ? files.read(resolve(folder as string, file), named(field, file)) : undefined;
   };
   const ca = await pem("certificate-authority", cluster);
-  if (ca && insecure) refuseUncheckedCa();
+  // kubectl refuses this combination, too.
+  if (ca && insecure) {
+    return fail(
+      "insecure-skip-tls-verify accepts any certificate, although the cluster has a certificate-authority; remove insecure-skip-tls-verify.",
+    );
+  }
   const token = await tokenOf(user, files, fail, named);
   const hasOwn = token || user["client-certificate"] || user["client-certificate-data"];
   if (!hasOwn && user["auth-provider"]) {
