@@ -21,14 +21,20 @@ function optionsOf(url: AdapterUrl): AdapterUrl["options"] & { service: string }
 /** The scheme and the path of a WebSocket URL apply only to the servers that stand between them. */
 function checkWebSocketParts(scheme: string, path: readonly string[], options: AdapterUrl["options"]): void {
   const servers = [options.url ?? NATS_DEFAULTS.url].flat().map(String);
-  const advice = `Write the server after ${scheme}://`;
+  const does = "connects as the option url or its default says";
   if (!servers.every((server) => server.toLowerCase().startsWith(`${scheme}:`))) {
     const part = `the scheme ${scheme} of a URL without a server`;
-    const instead = { does: "connects as the option url or its default says", advice };
+    const instead = { does, advice: `Write the server after ${scheme}://` };
     const topic = scheme === "wss" ? "tls" : "other";
     checkUnusedParts("nats", [{ part, topic }], { [topic]: instead });
   }
-  if (path.length > 0) checkUnusedParts("nats", [{ part: "the path before the service", topic: "other", advice }]);
+  if (path.length === 0) return;
+  checkUnusedParts("nats", [{ part: "the path before the service", topic: "place" }], {
+    place: {
+      does,
+      advice: `To stay with the present nodes, remove that part. Otherwise write the server after ${scheme}://`,
+    },
+  });
 }
 
 /** Reads `nats:` URLs, for `discoveryFromUrl` and the command line. */

@@ -17,7 +17,11 @@ testUrlForms("NATS's option url", withOptions({}), [
   { url: SERVER, env: { NATS_TOKEN: HIDDEN }, warns: ["the variable NATS_TOKEN is not used"] },
   { url: SERVER, env: { NATS_CREDS: `/${HIDDEN}` }, warns: ["the variable NATS_CREDS is not used"] },
   { url: SERVER, env: { NATS_CA: `/${HIDDEN}` }, warns: ["uses TLS only if the server offers it"] },
-  { url: SERVER, env: { NATS_CERT: "/a.pem", NATS_KEY: "/a.key" }, warns: ["URL_TLS: nats: the variable NATS_CERT"] },
+  {
+    url: SERVER,
+    env: { NATS_CERT: "/a.pem", NATS_KEY: "/a.key" },
+    warns: ["UNUSED_PART: nats: the variable NATS_CERT"],
+  },
   { url: "tls://connect.ngs.global", refused: "Instead of tls://" },
   { url: `nats://me:${HIDDEN}@nats.test`, refused: "It has a login" },
   { url: `${SERVER}?token=${HIDDEN}`, refused: "It has a ? or #" },
@@ -41,10 +45,16 @@ testUrlForms("discoveryFromUrl", (url) => discoveryFromUrl(url, [natsAdapter])[S
   {
     url: "nats:orders",
     env: { NATS_URL: `nats://me:${HIDDEN}@nats.test` },
-    warns: ["OTHER_PLACE: nats: the variable NATS_URL is not used, so this node uses the default server"],
+    refused: "nats: the variable NATS_URL is not used. Without it, this node uses the default server",
   },
-  { url: "nats:orders", env: { NATS_CONTEXT: HIDDEN }, warns: ["set the option url to 127.0.0.1:4222"] },
-  { url: "wss:orders", warns: ["URL_TLS: nats: the scheme wss of a URL without a server is not used"] },
-  { url: "ws:///bus/orders?url=ws://nats.test", warns: ["the path before the service is not used"] },
+  { url: "nats:orders", env: { NATS_CONTEXT: HIDDEN }, refused: "set the option url to 127.0.0.1:4222" },
+  {
+    url: "nats:orders",
+    env: { NATS_CA: `/${HIDDEN}` },
+    refused: "uses TLS only if the server offers it. Set tls.caFile",
+  },
+  { url: "nats://127.0.0.1:4222/orders", env: { NATS_URL: "tls://other.test", NATS_CONTEXT: "other" } },
+  { url: "wss:orders", refused: "nats: the scheme wss of a URL without a server is not used" },
+  { url: `ws:///${HIDDEN}/orders?url=ws://nats.test`, refused: "To stay with the present nodes, remove that part" },
   { url: `${SERVER}/orders?ssl=true`, refused: "has no option ssl" },
 ]);
