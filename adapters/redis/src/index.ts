@@ -21,7 +21,7 @@ import { describeAdapter } from "./description.js";
 import { toRedisError } from "./failures.js";
 import { AUTH_TIMEOUT_MS, checkOptions, type RedisDiscoveryOptions } from "./options.js";
 import { recordsOn } from "./records.js";
-import { FailoverGrace, refuseMissedFailovers, usesSentinel } from "./sentinel.js";
+import { FailoverGrace, usesSentinel } from "./sentinel.js";
 import { watchSentinels } from "./sentinel-connections.js";
 
 export type { RedisClient } from "./client.js";
@@ -40,7 +40,6 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   const channelName = `{${prefix}:${service}}`;
   const key = `${checked.keyPrefix ?? ""}${channelName}`;
   const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
-  if (client) refuseMissedFailovers(name, client);
   const hasSentinel = usesSentinel(client);
   const grace = hasSentinel ? new FailoverGrace(client, clock, ttlMs) : undefined;
   const sentinelErrors = client && watchSentinels(client);

@@ -11,11 +11,17 @@ interface Prefixes {
   readonly keyPrefix?: string;
 }
 
-/** Warns of the parameters that other clients read. The adapter cannot follow them, because running nodes rely on where their keys are. */
+/**
+ * Checks the parameters that other clients read. The adapter does not follow those for the database or the keys, because
+ * clients differ in which of them they read.
+ *
+ * @throws DiscoveryError `INVALID_OPTION` for a parameter that names other keys, or asks for TLS that the URL does not get
+ */
 export function checkUrlParts(text: string, { database, isSecure, user }: RedisUrl, prefixes: Prefixes): void {
   const { keyPrefix = "", prefix } = prefixes;
   const isUsed = (name: string, value: string) => {
-    if (name === "db" || name === "database") return value === String(database);
+    // A further parameter inside the value is reported on its own.
+    if (name === "db" || name === "database") return value.replace(/[?;].*/s, "") === String(database);
     if (name === "tls" || name === "ssl") return (isSecure ? /^(true|1)$/i : /^(false|0)$/i).test(value);
     if (name === "ssl_cert_reqs") return (isSecure ? /^(cert_)?required$/i : /^(cert_)?none$/i).test(value);
     if (name === "username" || name === "password") return value === user?.[name];

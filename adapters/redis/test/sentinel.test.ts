@@ -12,16 +12,18 @@ const clientWith = (options: object) => ({
 
 // See `initFailoverDetector` and `connectToSentinel` in the `SentinelConnector` of ioredis.
 it.each([
-  [{}, [/"main".* with failoverDetector: true and sentinelCommandTimeout/]],
-  [{ failoverDetector: true }, [/with sentinelCommandTimeout/]],
-  [{ failoverDetector: true, sentinelCommandTimeout: 500 }, []],
-  [{ sentinels: null }, []],
-])("a client of ioredis with %j is named once if it can miss a failover", (options, expected) => {
-  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-  const client = clientWith(options);
-  for (const service of ["orders", "billing"]) redisDiscovery({ service, client });
-  expect(warn.mock.calls.map(([text]) => text)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
+  [{}, "client must be created with failoverDetector: true and sentinelCommandTimeout: 1000."],
+  [{ failoverDetector: true }, "client must be created with sentinelCommandTimeout: 1000."],
+])("a client of ioredis with %j is refused, because it can miss a failover", (options, refusal) => {
+  expect(() => redisDiscovery({ service: "orders", client: clientWith(options) })).toThrow(refusal);
 });
+
+it.each([{ failoverDetector: true, sentinelCommandTimeout: 500 }, { sentinels: null }])(
+  "a client of ioredis with %j is accepted",
+  (options) => {
+    expect(() => redisDiscovery({ service: "orders", client: clientWith(options) })).not.toThrow();
+  },
+);
 
 it.each(["an outage", "a new primary"])(
   "after %s, an instance without a record or tombstone stays for ttlMs",

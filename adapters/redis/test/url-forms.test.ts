@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { discoveryFromUrl } from "@rollcall/core";
 import { redisAdapter, redisDiscovery } from "@rollcall/redis";
 import { expect, it } from "vitest";
@@ -6,9 +8,9 @@ import { HIDDEN, testUrlForms, type UrlForm, warningsOf } from "../../../package
 const LOGIN = `default:${HIDDEN}@`;
 const BASE = `redis://${LOGIN}cache.example:6379`;
 const SECURE = `rediss://${LOGIN}cache.example:6380`;
-const PLAIN = "is not used, so this node connects without TLS, and sends any password in plain text";
+const PLAIN = "is not used. Without it, this node connects without TLS, and sends any password in plain text";
 const PLACE =
-  "in the URL is not used, so this node uses the keys that begin with {rollcall: in the database 0. Remove it to stay";
+  "in the URL is not used. Without it, this node uses the keys that begin with {rollcall: in the database 0. Remove it to stay";
 
 /** The option `url` and `discoveryFromUrl` accept these forms without a warning. */
 const COMMON: readonly UrlForm[] = [
@@ -25,6 +27,10 @@ const COMMON: readonly UrlForm[] = [
     url: `redis://${LOGIN}redis.railway.internal:6379?family=0`,
     from: "Railway: docs.railway.com/reference/errors/enotfound-redis-railway-internal",
   },
+  { url: `${SECURE}?maxRetriesPerRequest=null&family=6`, from: "Upstash, BullMQ" },
+  { url: SECURE, from: "Render, ElastiCache" },
+  { url: BASE, from: "Railway, Render" },
+  { url: `${BASE}/0?db=0` },
   { url: `${BASE}/2` },
   { url: `valkeys://${LOGIN}[::1]` },
   { url: `${BASE}?tls=true` },
@@ -39,23 +45,25 @@ testUrlForms("redisDiscovery", (url) => redisDiscovery({ service: "orders", url 
   { url: `${SECURE}?ssl=True&ssl_cert_reqs=required` },
   { url: `${BASE}?lazyConnect=true&enableOfflineQueue=false` },
   { url: `${BASE}/1?database=1` },
+  { url: `${SECURE}?ssl_cert_reqs=CERT_REQUIRED`, from: "Upstash, Celery" },
+  { url: `${BASE}?ssl=true` },
+  { url: `${BASE}?ssl=0` },
+  { url: `${BASE}?ssl_cert_reqs=none` },
 
-  {
-    url: `${BASE}?ssl=true`,
-    warns: [`ROLLCALL_URL_TLS: redis: the parameter ssl in the URL ${PLAIN}. Write rediss://`],
-  },
-  { url: `${BASE}?tls=1`, warns: [PLAIN] },
-  { url: `${BASE}?family=0?tls=true`, warns: [`tls inside the value of another parameter of the URL ${PLAIN}`] },
-  { url: `${BASE}?db=0?tls=true`, warns: [PLAIN] },
-  { url: `${BASE}?tls=true?family=0`, warns: [PLAIN] },
-  { url: `${BASE}?family=0&amp;tls=true`, warns: [PLAIN] },
+  { url: `${BASE}?tls=1`, refused: `redis: the parameter tls in the URL ${PLAIN}. Write rediss://` },
+  { url: `${BASE}?ssl_cert_reqs=required`, refused: PLAIN },
+  { url: `${BASE}?ssl_ca_certs=/${HIDDEN}`, refused: PLAIN },
+  { url: `${BASE}?family=0?tls=true`, refused: `tls inside the value of another parameter of the URL ${PLAIN}` },
+  { url: `${BASE}?db=0?tls=true`, refused: PLAIN },
+  { url: `${BASE}?tls=true?family=0`, refused: PLAIN },
+  { url: `${BASE}?family=0&amp;tls=true`, refused: PLAIN },
   { url: `${SECURE}?tls=false`, warns: ["so this node uses TLS"] },
-  { url: `${SECURE}?ssl_cert_reqs=none`, warns: ["by default verifies the server"] },
-  ...["keyPrefix", "prefix", "namespace", "database"].map((name) => ({
+  { url: `${SECURE}?ssl_cert_reqs=none`, from: "Heroku, Celery", warns: ["by default verifies the server"] },
+  ...["keyPrefix", "prefix", "namespace", "database", "db"].map((name) => ({
     url: `${BASE}?${name}=${HIDDEN}`,
-    warns: [`ROLLCALL_URL_OTHER_PLACE: redis: the parameter ${name} ${PLACE}`],
+    refused: `redis: the parameter ${name} ${PLACE}`,
   })),
-  { url: `${BASE}?db=1`, warns: ["ROLLCALL_REDIS_IGNORES_DB"] },
+  { url: `${BASE}/2?db=1`, refused: "in the database 2. Remove it to stay in the present cluster" },
   { url: `redis://cache.example?password=${HIDDEN}`, warns: ["UNUSED_PART: redis: the parameter password"] },
   { url: `redis://app:12?${HIDDEN}=x@cache.example`, warns: ["parameter 1 in the URL is not used"] },
   { url: `${BASE}#${HIDDEN}`, warns: ["the text after the #"] },
@@ -83,23 +91,35 @@ const withService = (url: string) => `${url}${url.includes("?") ? "&" : "?"}serv
 testUrlForms("discoveryFromUrl", (url) => discoveryFromUrl(withService(url), [redisAdapter])[Symbol.asyncDispose]?.(), [
   ...COMMON,
   { url: `${BASE}?keyPrefix=staging:` },
-  { url: `${BASE}?family=0?tls=true`, warns: ["ROLLCALL_URL_TLS: redis: the parameter tls inside"] },
+  { url: `${BASE}?family=0?tls=true`, refused: "redis: the parameter tls inside" },
   {
     url: `${BASE}?family=0;keyPrefix=${HIDDEN}`,
-    warns: ["ROLLCALL_URL_OTHER_PLACE: redis: the parameter keyPrefix inside"],
+    refused: "redis: the parameter keyPrefix inside",
   },
   { url: `${BASE}?ssl=true`, refused: "has no option ssl" },
   { url: `${BASE}?db=1`, refused: "write the database into the path" },
 ]);
 
-it("a prefix in the URL causes no warning if the option keyPrefix has it too", async () => {
-  const options = { service: "orders", url: `${BASE}?keyPrefix=staging:`, keyPrefix: "staging:" };
-  expect(await warningsOf(() => redisDiscovery(options)[Symbol.asyncDispose]())).toEqual([]);
+it.for(["staging:", "cluster:"])("a prefix in the URL gives way to the option keyPrefix %j", async (keyPrefix) => {
+  const warnings = await warningsOf(async () => {
+    await using discovery = redisDiscovery({ service: "orders", url: `${BASE}?keyPrefix=staging:`, keyPrefix });
+    expect(discovery.describeQuery?.()).toContain(` begin with ${keyPrefix}{rollcall:orders} `);
+  });
+  expect(warnings).toEqual([]);
 });
 
-it("the description names the keys and the database that are used, and not those of the parameters", async () => {
-  await warningsOf(async () => {
-    await using discovery = redisDiscovery({ service: "orders", url: `${BASE}?keyPrefix=staging:&database=1` });
-    expect(discovery.describeQuery?.()).toMatch(/ begin with \{rollcall:orders\} in the database 0$/);
-  });
+it.for(["tls=true", "ssl=true", "ssl=True"])("a redis:// URL with %s begins with a TLS handshake", async (query) => {
+  let firstByte: number | undefined;
+  await using server = createServer((socket) => {
+    socket.once("data", (chunk: Buffer) => {
+      firstByte ??= chunk[0];
+      socket.destroy();
+    });
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const url = `redis://${LOGIN}127.0.0.1:${(server.address() as AddressInfo).port}?${query}`;
+  await using discovery = redisDiscovery({ service: "orders", url, timeoutMs: 60_000 });
+  await expect(discovery.lookup()).rejects.toThrow();
+  // RFC 8446, section 5.1: the content type of a handshake.
+  expect(firstByte).toBe(22);
 });

@@ -36,6 +36,12 @@ function ignoreErrors(client: RedisClient): void {
 const first = ([port]: readonly number[]) => port as number;
 const nodes = (ports: readonly number[]) => ports.map((port) => ({ host, port }));
 const roots = (ports: readonly number[]) => ({ rootNodes: nodes(ports).map((socket) => ({ socket })) });
+const throughSentinel = (ports: readonly number[]) => ({
+  sentinels: nodes(ports),
+  name: PRIMARY,
+  failoverDetector: true,
+  sentinelCommandTimeout: 20_000,
+});
 
 export const SINGLE: Readonly<Record<string, CreateClient>> = {
   "node-redis 4": (ports, onEnd) => connected(nodeRedis4.createClient({ socket: { host, port: first(ports) } }), onEnd),
@@ -57,6 +63,6 @@ export const CLUSTER: Readonly<Record<string, CreateClient>> = {
 export const SENTINEL: Readonly<Record<string, CreateClient>> = {
   "node-redis 6": (ports, onEnd) =>
     connected(nodeRedis6.createSentinel({ name: PRIMARY, sentinelRootNodes: nodes(ports) }), onEnd),
-  "ioredis 5": async (ports, onEnd) => opened(new ioredis5.Redis({ sentinels: nodes(ports), name: PRIMARY }), onEnd),
-  "ioredis 6": async (ports, onEnd) => opened(new ioredis6.Redis({ sentinels: nodes(ports), name: PRIMARY }), onEnd),
+  "ioredis 5": async (ports, onEnd) => opened(new ioredis5.Redis(throughSentinel(ports)), onEnd),
+  "ioredis 6": async (ports, onEnd) => opened(new ioredis6.Redis(throughSentinel(ports)), onEnd),
 };
