@@ -8,7 +8,7 @@ import {
   readOptions,
   requireOption,
 } from "@rollcall/core";
-import { checkUnusedParts, invalidUrl, isVisibleText, strayCharactersOf } from "@rollcall/core/adapter";
+import { checkUnusedParts, isVisibleText, strayCharactersOf } from "@rollcall/core/adapter";
 
 /** Options for a list of nodes in the program. */
 export interface StaticListOptions {
@@ -77,7 +77,7 @@ const RULES: OptionRules<StaticFileOptions & StaticEnvOptions> = {
 
 /** @throws DiscoveryError `INVALID_OPTION` naming the option */
 export function checkListOptions(options: StaticListOptions): void {
-  // Accept the options for files too. They have no effect on a list.
+  // Accept the options that tune the reading of a file, too. They have no effect on a list.
   checkOptionNames(OWNER, options, Object.keys(RULES));
   const { defaultPort } = options;
   requireOption(OWNER, "defaultPort", defaultPort === undefined || isPort(defaultPort), RULES.defaultPort.what);
@@ -105,8 +105,6 @@ export function checkSourceOptions(options: Partial<StaticFileOptions & StaticEn
   }
   // A missing file is an error, but a pattern that matches no file only gives an empty listing.
   const stray = file?.includes("*") ? strayCharactersOf(file) : undefined;
-  if (stray !== undefined) {
-    const fault = `static: the pattern in the option file has ${stray} around it`;
-    throw invalidUrl(`${fault}, so this node would read only files with such names. Remove the ${stray}.`);
-  }
+  const what = `a pattern without ${stray} around it, because only files with such names would match. Remove the ${stray}`;
+  requireOption(OWNER, "file", stray === undefined, what);
 }
