@@ -141,6 +141,25 @@ it.each([
   expect(message).toContain(`It printed "${shown}".`);
 });
 
+it.each([
+  { what: "a variable", env: { PASSWORD: "x7Kq2" }, args: [], shown: "***" },
+  { what: "an argument", args: ["--api-key=x7K"], shown: "--api-key=***" },
+  { what: "the next argument", args: ["--token", "x.(2"], shown: "--token ***" },
+  { what: "a header", args: ["Authorization: Bearer x7Kq"], shown: "Authorization: Bearer ***" },
+  { what: "a variable, but not inside a word", env: { PASSWORD: "port" }, args: ["export"], shown: "export ***" },
+])("an error hides a short secret in $what", async ({ args, env, shown }) => {
+  const command = ["sh", "-c", 'echo "$@" $PASSWORD >&2; exit 1', "", ...args];
+  const { message } = await failure(script("", { command, env: { PASSWORD: "", ...env } }));
+  expect(message).toContain(`It printed "${shown}".`);
+});
+
+it("an error keeps its numbers and words beside short values whose names only look secret", async () => {
+  const said = "cannot reach 10.0.0.1 in the local zone: verify is false for the tag Name";
+  const env = { KEYTIMEOUT: "1", TOKENIZERS_PARALLELISM: "false", USE_TOKEN: "false", PROXY_BYPASS: "local" };
+  const command = ["sh", "-c", `echo '${said}' >&2; exit 1`, "", "--filters", "Key=Name"];
+  expect((await failure(script("", { command, env }))).message).toContain(said);
+});
+
 describe("no process is left behind", () => {
   /** Starts a process that ignores SIGTERM, and notes its id. */
   const CHILD = "trap '' TERM; sleep 600 >/dev/null & echo $! > new; mv new pid;";
