@@ -24,6 +24,7 @@ const FAULTS = {
   "an empty response without authority or recursion": { isAuthoritative: false },
   silence: undefined,
 };
+const LATER_DOMAIN = "A later search domain has the name";
 const CLOSED = { error: new Error("connect ECONNREFUSED") };
 
 // `__res_context_search` in resolv/res_query.c.
@@ -34,11 +35,11 @@ describe("the search follows glibc", () => {
     expect(world.problems).toEqual([]);
   });
 
-  it.each(Object.entries(FAULTS))(
-    "%s of a search domain is reported, and only SERVFAIL leads to the next",
-    async (what, deed) => {
+  it.each(Object.entries(FAULTS).filter(([what]) => what !== "SERVFAIL"))(
+    "%s of a search domain is reported, and leaves only the name itself",
+    async (_, deed) => {
       const world = new World(except(STAGING, deed));
-      expect(await world.places(options)).toEqual(placesOf(what === "SERVFAIL" ? CORP : BARE));
+      expect(await world.places(options)).toEqual(placesOf(BARE));
       expect(world.problems).toMatchObject([{ message: expect.stringContaining(STAGING) }]);
     },
   );
@@ -64,10 +65,11 @@ describe("the search follows glibc", () => {
     [FAULTS.SERVFAIL, FAULTS.REFUSED, BARE],
     [FAULTS.SERVFAIL, CLOSED, CORP],
     [FAULTS.SERVFAIL, undefined, CORP],
-  ])("the last response of two servers decides: %j and %j lead to %s", async (first, second, winner) => {
+  ])("the last response of two servers decides: after %j and %j, the next name is %s", async (first, second, next) => {
     const world = new World(except(STAGING, first));
     world.servers.serve(SERVERS[1], except(STAGING, second));
-    expect(await world.places({ ...options, url: SERVERS.slice(0, 2) })).toEqual(placesOf(winner));
+    const result = await world.places({ ...options, url: SERVERS.slice(0, 2) }).catch(String);
+    expect(result).toEqual(next === CORP ? expect.stringContaining(LATER_DOMAIN) : placesOf(BARE));
   });
 
   it("an alias without addresses ends the search, unless its target does not exist", async () => {
@@ -94,6 +96,44 @@ describe("the search follows glibc", () => {
     ["options no-tld-query", [BARE]],
   ])("the resolv.conf %j gives the names %j", (text, names) => {
     expect(candidates(BARE, parseResolvConf(text))).toEqual(names);
+  });
+});
+
+describe("unlike in glibc, after a search domain has failed,", () => {
+  it("a lookup does not list the nodes of a later domain, and names the option that does", async () => {
+    const world = new World(except(STAGING, FAULTS.SERVFAIL));
+    await expect(world.lookup(options)).rejects.toMatchObject({
+      code: "UNAVAILABLE",
+      message: expect.stringMatching(/SERVFAIL.*orders\.staging\.test.*the full name with a dot at its end/),
+    });
+    expect(await world.places({ ...options, name: `${CORP}.` })).toEqual(placesOf(CORP));
+  });
+
+  it("a lookup does not follow the SRV records of a later domain", async () => {
+    const world = new World(({ name, type }) => {
+      if (name === STAGING) return FAULTS.SERVFAIL;
+      return type === "SRV" ? { answers: [srv(name, CORP, 7337)] } : records(name);
+    });
+    const { port: _, ...bySrv } = options;
+    await expect(world.lookup(bySrv)).rejects.toThrow(LATER_DOMAIN);
+  });
+
+  it("an empty response for the other address type does not lead to a later domain", async () => {
+    const empty = { authorities: [soa("test", 30)] };
+    const world = new World((query) => (query.type === "A" ? except(STAGING, FAULTS.SERVFAIL)(query) : empty));
+    await expect(world.lookup({ ...options, type: "both" })).rejects.toThrow(LATER_DOMAIN);
+  });
+
+  it("a later domain counts if the query for the other address type has shown that the name does not exist", async () => {
+    const missing = { rcode: NXDOMAIN };
+    const world = new World((query) => (query.type === "A" ? except(STAGING, FAULTS.SERVFAIL)(query) : missing));
+    expect(await world.places({ ...options, type: "both" })).toEqual(placesOf(CORP));
+  });
+
+  it("the name itself still counts, because it can be a full name", async () => {
+    const world = new World(({ name }) => (name === BARE ? records(name) : FAULTS.SERVFAIL));
+    expect(await world.places(options)).toEqual(placesOf(BARE));
+    expect(world.problems).toMatchObject([{ message: expect.stringContaining(STAGING) }]);
   });
 });
 

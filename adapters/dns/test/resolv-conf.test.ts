@@ -137,7 +137,7 @@ describe("the file of the option resolvConf", () => {
     const world = new World((query) => (query.name === "orders.b.example" ? { rcode: SERVFAIL } : good(query)));
     const resolvConf = await file();
     await writeFile(resolvConf, `nameserver 10.0.0.1\nsearch b.example a.example\noptions attempts:${attempts}`);
-    expect(await places(world, { resolvConf })).toEqual(["10.1.0.1:7337"]);
+    await expect(places(world, { resolvConf })).rejects.toThrow("A later search domain has the name");
     expect(world.servers.asked()).toEqual([...Array(queries).fill("A orders.b.example"), "A orders.a.example"]);
   });
 

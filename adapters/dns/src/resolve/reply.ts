@@ -31,6 +31,8 @@ export interface Answer {
   readonly records: readonly (AddressRecord | SrvRecord)[];
   /** Whether the name has records, even if they are unreadable or only an alias. */
   readonly endsSearch: boolean;
+  /** Whether the server says that the name has no records of any type (NXDOMAIN). */
+  readonly doesNotExist?: boolean;
   /** The name to query next, if the server did not follow the alias itself. */
   readonly alias?: string;
   /** Seconds for which the answer holds, also one without records; undefined if the server gives none. */
@@ -127,7 +129,7 @@ function verdict(message: Message, { name, type }: Question): Reply {
   }
   // RFC 2308 section 5: the smaller of the two is the TTL of a negative answer.
   const ttl = soa === undefined ? undefined : Math.min(soa.ttl, soa.minimum, chain.ttl);
-  return { kind: "answer", records, endsSearch, ...(ttl === undefined ? {} : { ttl }), glue, malformed };
+  return { kind: "answer", records, endsSearch, doesNotExist, ...(ttl === undefined ? {} : { ttl }), glue, malformed };
 }
 
 /** The end of the alias chain in an answer with the shortest TTL on the way; undefined for a loop. */
