@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { faultProxy } from "../src/index.js";
 
 /** A server that answers `n` with n bytes, a door in front of it, and what the server has received. */
@@ -131,6 +131,29 @@ it("forwards what a client has sent before it closed its stalled connection", as
   expect(received).toEqual([]);
   await door.open();
   await expect.poll(() => received).toEqual(["3"]);
+});
+
+it("keeps its port while it refuses, although another proxy draws the same port", async () => {
+  const draw = Math.random();
+  using random = vi.spyOn(Math, "random").mockReturnValueOnce(draw);
+  const { door } = await begin();
+  door.refuse();
+  random.mockReturnValueOnce(draw);
+  const other = await begin();
+  expect(other.door.port).not.toBe(door.port);
+  await door.open();
+});
+
+it.runIf(process.platform === "linux")("reserves its port against other processes until it is disposed", async () => {
+  const { door } = await begin();
+  const reserve = async () => {
+    const socket = createServer().listen(`\0rollcall-port-${door.port}`);
+    await once(socket, "listening");
+    socket.close();
+  };
+  await expect(reserve()).rejects.toMatchObject({ code: "EADDRINUSE" });
+  await door[Symbol.asyncDispose]();
+  await reserve();
 });
 
 it("lets a process end whose client has hung up during a stall", async () => {
