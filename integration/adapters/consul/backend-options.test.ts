@@ -1,7 +1,6 @@
 import { type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
 import { faultProxy } from "@rollcall/conformance";
 import { consulBackend } from "@rollcall/consul";
-import { VirtualClock } from "@rollcall/testkit";
 import { assert, describe, expect, it, onTestFinished } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { ConsulServer } from "../../harness/servers/consul.ts";
@@ -52,8 +51,8 @@ describe.skipIf(!consul)("a Consul backend", { timeout: 120_000 }, () => {
     const dead = `http://127.0.0.1:${await freePort()}`;
     const problem = `${[first.url, second.url].sort().join(" and ")} belong to two Consul clusters`;
     await expectRefusedStart(consulBackend({ url: [first.url, dead, second.url].join() }), problem);
-    // With this clock, no request times out.
-    const options = { url: [await silentBefore(first), first.url, second.url], clock: new VirtualClock() };
+    // The test does not outlast this timeout.
+    const options = { url: [await silentBefore(first), first.url, second.url], timeoutMs: 600_000 };
     expect(await problemOf(consulBackend(options))).toContain(problem);
   });
 
