@@ -138,35 +138,49 @@ describe("the file", () => {
 });
 
 describe.skipIf(process.platform === "win32")("a second copy of SQLite in the process", () => {
-  /** Opens the shared memory of the database, as each copy does once. */
-  function openAsAnotherCopy(): void {
-    const descriptor = openSync(`${path}-shm`, "r");
-    onTestFinished(() => closeSync(descriptor));
+  /** Opens the shared memory of the database, as each copy does once. @returns a function that closes it */
+  function openAsAnotherCopy(): () => void {
+    const open = new Set([openSync(`${path}-shm`, "r")]);
+    const close = () => {
+      for (const descriptor of open) closeSync(descriptor);
+      open.clear();
+    };
+    onTestFinished(close);
+    return close;
   }
 
-  const warning = () => expect.stringMatching(`^ROLLCALL_SQLITE_SECOND_COPY: .*${path}.*a file of their own`);
+  const refusal = { ...failure("MISCONFIGURED", "a file of their own"), retryable: true };
 
-  it("is reported by the first request, which succeeds", async () => {
-    const warnings = watchWarnings();
-    connect().exec("PRAGMA journal_mode = WAL; CREATE TABLE orders (id)");
-    openAsAnotherCopy();
-    expect(await put(open(), "state")).toEqual(["ok"]);
-    expect(warnings()).toEqual([warning()]);
+  it("stops the first write but no read, and writes go on when it has closed the file", async () => {
+    await createFile();
+    connect().exec("SELECT 1 FROM rollcall_meta");
+    const [close, store] = [openAsAnotherCopy(), open()];
+    await expect(put(store, "second")).rejects.toMatchObject(refusal);
+    expect(await store.read?.([alice])).toMatchObject([{ state: "first" }]);
+    close();
+    expect(await put(store, "third")).toEqual(["ok"]);
   });
 
-  it("is reported if it opens the file after the store", async () => {
-    const warnings = watchWarnings();
+  it("stops writes if it opens the file after the store", async () => {
     const store = open();
     await put(store, "state");
     openAsAnotherCopy();
-    await expect.poll(() => store.keys(ALL).then(warnings)).toEqual([warning()]);
+    await expect.poll(() => put(store, "state").catch(Object), { timeout: 30_000 }).toMatchObject(refusal);
+  });
+
+  it("only delays a write if it closes the file soon, as a backup does", async () => {
+    await createFile();
+    const store = open();
+    // A read starts the thread, and does not search. So the write finds the copy.
+    await store.keys(ALL);
+    const backup = setTimeout(openAsAnotherCopy(), 200);
+    onTestFinished(() => clearTimeout(backup));
+    expect(await put(store, "second")).toEqual(["ok"]);
   });
 
   it("is not confused with other stores, or with connections of node:sqlite", async () => {
-    const warnings = watchWarnings();
     connect().exec("PRAGMA journal_mode = WAL; CREATE TABLE orders (id)");
-    for (const store of [open(), open()]) await put(store, "state");
-    expect(warnings()).toEqual([]);
+    for (const store of [open(), open()]) expect(await put(store, "state")).toEqual(["ok"]);
   });
 });
 
