@@ -32,7 +32,7 @@ describe("a URL", () => {
     ["ssl-mode=DISABLED", "disabled"],
     ["ssl-mode=REQUIRED", "required"],
     ["sslmode=require", "required"],
-    ["sslMode=VERIFY_CA", "verifyca"],
+    ["sslMode=VERIFY_CA", "verifyidentity"],
     ["ssl_mode=VERIFY_IDENTITY", "verifyidentity"],
     ["sslaccept=strict", "verifyidentity"],
     ["sslaccept=accept_invalid_certs", "required"],
@@ -44,7 +44,7 @@ describe("a URL", () => {
     ['ssl={"rejectUnauthorized":true}', "verifyidentity"],
     ['ssl={"rejectUnauthorized":false}', "required"],
     ["tls=skip-verify", "required"],
-    ["useSSL=true&verifyServerCertificate=true", "verifyca"],
+    ["useSSL=true&verifyServerCertificate=true", "verifyidentity"],
     ["ssl=false&ssl-mode=REQUIRED", "required"],
   ])("with the parameters '%s' has the mode %s", (query, mode) => {
     expect(readUrl("test", `${URL}?${query}`, undefined).mode).toBe(mode);

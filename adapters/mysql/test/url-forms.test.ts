@@ -1,14 +1,15 @@
 import { backendFromUrl } from "@rollcall/core";
 import { mysqlAdapter, mysqlBackend, mysqlDiscovery } from "@rollcall/mysql";
 import { expect, it } from "vitest";
-import { HIDDEN, testUrlForms, type UrlForm, warningsOf } from "../../../packages/core/test/support/url-forms.js";
+import { HIDDEN, testUrlForms, type UrlForm } from "../../../packages/core/test/support/url-forms.js";
+import { readUrl } from "../src/server/url.js";
 
 const SERVER = `mysql://app:${HIDDEN}@db.example:3306`;
 const BASE = `${SERVER}/shop`;
 const PLACE =
-  "in the URL is not used, so this node uses the database shop at db.example:3306. Remove it from the option url";
-const UNVERIFIED = "inside the value of another parameter of the URL is not used, so this node uses TLS only if";
-const ANY_HOST = "ROLLCALL_URL_TLS: mysql: the URL asks to verify only the CA, and names none";
+  "in the URL is not used. Without it, this node uses the server and the database in the path of the URL. To keep the present data, remove it";
+const UNVERIFIED =
+  "inside the value of another parameter of the URL is not used. Without it, this node uses TLS only if";
 
 /** The option `url` and `backendFromUrl` have the same result for these forms. */
 const COMMON: readonly UrlForm[] = [
@@ -48,20 +49,24 @@ const COMMON: readonly UrlForm[] = [
   { url: `${BASE}?schema=shop` },
   { url: `${BASE}?schema=public` },
 
-  { url: `${BASE}?ssl-mode=VERIFY_CA`, warns: [ANY_HOST] },
-  { url: `${BASE}?useSSL=true&verifyServerCertificate=true`, warns: [ANY_HOST] },
-  { url: `${BASE}?ssl={"verifyIdentity":false}`, warns: [ANY_HOST] },
-  {
-    url: `${BASE}?connection_limit=5?sslaccept=strict`,
-    warns: [`URL_TLS: mysql: the parameter sslaccept ${UNVERIFIED}`],
-  },
-  { url: `${BASE}?charset=utf8mb4?ssl-mode=VERIFY_IDENTITY`, warns: [`ssl-mode ${UNVERIFIED}`] },
-  { url: `${BASE}?charset=utf8mb4;ssl=true`, warns: [`ssl ${UNVERIFIED}`] },
-  { url: `${BASE}?charset=utf8mb4\\u0026tls=true`, warns: [`tls ${UNVERIFIED}`] },
-  { url: `${BASE}?schema=${HIDDEN}`, warns: [`ROLLCALL_URL_OTHER_PLACE: mysql: the parameter schema ${PLACE}`] },
-  { url: `${BASE}?charset=utf8?database=${HIDDEN}`, warns: ["URL_OTHER_PLACE: mysql: the parameter database inside"] },
-  { url: `${BASE}?socket=/run/mysqld.sock?database=${HIDDEN}`, warns: ["uses the database shop at its socket"] },
+  { url: `${BASE}?ssl-mode=VERIFY_CA` },
+  { url: `${BASE}?sslMode=VERIFY_IDENTITY`, from: "PlanetScale, for JDBC" },
+  { url: `${BASE}?reconnect=true`, from: "add-ons of Heroku" },
+  { url: `${BASE}?schema=public&connection_limit=5`, from: "Prisma" },
 
+  { url: `${BASE}?ssl=true&charset=utf8?sslaccept=strict`, warns: ["so this node uses TLS, and verifies the server"] },
+
+  { url: `${BASE}?connection_limit=5?sslaccept=strict`, refused: `mysql: the parameter sslaccept ${UNVERIFIED}` },
+  { url: `${BASE}?charset=utf8mb4?ssl-mode=VERIFY_IDENTITY`, refused: `ssl-mode ${UNVERIFIED}` },
+  { url: `${BASE}?charset=utf8mb4;ssl=true`, refused: `ssl ${UNVERIFIED}` },
+  { url: `${BASE}?charset=utf8mb4\\u0026tls=true`, refused: `tls ${UNVERIFIED}` },
+  { url: `${BASE}?ssl-mode=REQUIRED&charset=utf8?ssl-ca=${HIDDEN}`, refused: "does not verify the server" },
+  { url: `${BASE}?schema=${HIDDEN}`, refused: `mysql: the parameter schema ${PLACE}` },
+  { url: `${BASE}?charset=utf8?database=${HIDDEN}`, refused: "mysql: the parameter database inside" },
+  {
+    url: `${BASE}?socket=/run/mysqld.sock?database=${HIDDEN}`,
+    refused: "uses its socket and the database in the path",
+  },
   { url: SERVER, refused: "It names no database" },
   { url: `${SERVER}/?ssl=true`, refused: "It names no database" },
   { url: `mysql://app:${HIDDEN}@a.example:3306,b.example:3306/shop`, refused: "It names several hosts" },
@@ -75,16 +80,17 @@ const COMMON: readonly UrlForm[] = [
 testUrlForms("mysqlBackend", (url) => mysqlBackend({ url }), [
   ...COMMON,
   { url: `${BASE}?database=shop&host=db.example&port=3306&user=app&password=${HIDDEN}` },
-  { url: `${BASE}?database=${HIDDEN}`, warns: [`database ${PLACE}`] },
-  { url: `${BASE}?host=${HIDDEN}`, warns: [`host ${PLACE}`] },
-  { url: `${BASE}?port=3307`, warns: [`port ${PLACE}`] },
+  { url: `${BASE}?ssl-mode=PREFERRED&ssl-mode=REQUIRED`, warns: ["ROLLCALL_URL_UNUSED_PART: mysql: one value of"] },
+  { url: `${BASE}?database=${HIDDEN}`, refused: `database ${PLACE}` },
+  { url: `${BASE}?host=${HIDDEN}`, refused: `host ${PLACE}` },
+  { url: `${BASE}?port=3307`, refused: `port ${PLACE}` },
   {
     url: `mysql://db.example/shop?user=app&password=${HIDDEN}`,
     from: "JDBC",
     warns: ["user in the URL is not used. This node logs in with", "password in the URL is not used"],
   },
-  { url: `${BASE}&ssl-ca=${HIDDEN}`, warns: ["ssl-ca in the path of the URL"] },
-  { url: `${BASE};schema=${HIDDEN}`, warns: ["uses the server and the database before the parameters"] },
+  { url: `${BASE}&ssl-ca=${HIDDEN}`, refused: "ssl-ca in the path of the URL" },
+  { url: `${BASE};schema=${HIDDEN}`, refused: "schema in the path of the URL" },
   { url: `"${BASE}"`, refused: "It is in quotes" },
   { url: `jdbc:${BASE}`, refused: "Remove the prefix jdbc:" },
   { url: `app:${HIDDEN}@tcp(db.example:3306)/shop`, refused: "It is a DSN of Go's driver" },
@@ -107,16 +113,17 @@ testUrlForms("backendFromUrl", (url) => backendFromUrl(url, [mysqlAdapter]), [
   { url: `${BASE}?database=${HIDDEN}`, refused: "host, port and database are no parameters" },
 ]);
 
-it("VERIFY_CA causes no warning if the option tls has the CA", async () => {
-  expect(await warningsOf(() => mysqlBackend({ url: `${BASE}?ssl-mode=VERIFY_CA`, tls: { ca: "PEM" } }))).toEqual([]);
+it.each([
+  ['ssl={"verifyIdentity":false}', undefined, "verifyidentity"],
+  ["ssl-mode=VERIFY_CA", {}, "verifyidentity"],
+  ["ssl-mode=VERIFY_CA", { ca: "PEM" }, "verifyca"],
+  ["ssl-mode=VERIFY_CA&ssl-ca=ca.pem", undefined, "verifyca"],
+  ["ssl=Amazon RDS", undefined, "verifyca"],
+])("a URL with %s and the option tls %j has the mode %s", (query, tls, mode) => {
+  expect(readUrl("mysql", `${BASE}?${query}`, tls).mode).toBe(mode);
 });
 
-it.each([
-  ["database=other&port=3307", /^MySQL at db.example:3306 .* of the database shop$/],
-  ["socket=/run/mysqld.sock", /^MySQL at \/run\/mysqld.sock /],
-])("the description of a URL with %s names the place that is used", async (query, expected) => {
-  await warningsOf(async () => {
-    await using discovery = mysqlDiscovery({ service: "orders", url: `${BASE}?${query}` });
-    expect(discovery.describeQuery?.()).toMatch(expected);
-  });
+it("the description of a URL with a socket names the socket", async () => {
+  await using discovery = mysqlDiscovery({ service: "orders", url: `${BASE}?socket=/run/mysqld.sock` });
+  expect(discovery.describeQuery?.()).toMatch(/^MySQL at \/run\/mysqld.sock /);
 });

@@ -1,8 +1,7 @@
-import { formatEndpoint } from "@rollcall/core";
 import { checkUnusedParts, type UnusedPart, unusedPartsOf } from "@rollcall/core/adapter";
 import type { Destination } from "./url.js";
 
-/** Completes "so this node …". */
+/** Completes "this node …". */
 const PROTECTION: Readonly<Record<Destination["mode"], string>> = {
   disabled: "connects without TLS",
   preferred: "uses TLS only if the server offers it, and does not verify the server",
@@ -14,7 +13,7 @@ const PROTECTION: Readonly<Record<Destination["mode"], string>> = {
 /** The values of these parameters are JSON or PEM. */
 const COMPOUND = /^(ssl|connect.?attributes|server.?public.?key)$/i;
 
-/** Warns of the parts of an accepted URL that do not do what they say. */
+/** Checks the parts of a URL that `readUrl` accepts, and that do not do what they say. @throws DiscoveryError `INVALID_OPTION` */
 export function checkUrlParts(url: string, destination: Destination): void {
   const { host, login, mode, port, socket } = destination;
   const database = String(login.database);
@@ -24,16 +23,11 @@ export function checkUrlParts(url: string, destination: Destination): void {
   const isUsed = (name: string, value: string) =>
     `${name}=${value}` === "schema=public" ||
     (inEffect.get(name.toLowerCase().replace(/[-_]/g, "")) ?? value) === value;
-  // Any other name can contain a parameter, or the end of a password.
-  const place = /^[\w$-]+$/.test(database)
-    ? `the database ${database} at ${socket ? "its socket" : formatEndpoint({ host, port })}`
-    : "the server and the database before the parameters";
   const parts = [...unusedPartsOf(url, { isUsed, compound: COMPOUND }), ...unusedLoginOf(url, destination)];
   checkUnusedParts("mysql", parts, {
     place: {
-      does: `uses ${place}`,
-      advice:
-        "Remove it from the option url to keep the present data. Only host:port/database and socket choose the place",
+      does: `uses ${socket ? "its socket" : "the server"} and the database in the path of the URL`,
+      advice: "To keep the present data, remove it from the URL. Only host:port/database and socket choose the place",
     },
     tls: { does: PROTECTION[mode], advice: "Write ssl-mode=VERIFY_IDENTITY", isSafe: mode === "verifyidentity" },
   });
