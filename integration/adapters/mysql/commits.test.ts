@@ -187,9 +187,9 @@ for (const program of [mariadb, mysql]) {
     });
 
     // "Range Optimization": above range_optimizer_max_mem_size, the server scans.
-    it("to 999 records does not wait for a locked row between its own", async () => {
+    it.each([129, 999])("to %i records does not wait for a locked row between its own", async (records) => {
       const { other, prepare, states, store, tap } = await open();
-      const keys = Array.from({ length: 499 }, (_, at) => `${at}`.padEnd(200));
+      const keys = Array.from({ length: (records - 1) / 2 }, (_, at) => `${at}`.padEnd(200));
       await store.claim([cart("5a")]);
       const writes = [
         ...(await prepare([...keys.map(cart), ...keys.map(user)], content)),
@@ -198,28 +198,23 @@ for (const program of [mariadb, mysql]) {
       await other.query(`BEGIN; SELECT 1 FROM ${states} ${where(cart("5a"))} FOR UPDATE`);
       tap.sent.length = 0;
       expect(await store.commit(writes)).not.toContain("fenced");
-      expect(tap.sent.join()).not.toContain("SELECT collection");
+      // The larger commit locks its records with statements of their own.
+      expect(tap.sent.join().includes("SELECT collection")).toBe(records > 129);
     });
   });
 
   describe(`on ${program.kind}`, () => {
     type Make = (prepare: World["prepare"], key: string) => Promise<RecordWrite[]>;
     const document = { state: "d".repeat(200) };
+    const ofTwoTypes = (length: number) => uuids(length / 2).flatMap((key) => [cart(key), user(key)]);
     const costs: [what: string, trips: number, make: Make][] = [
       ["a new key", 1, (prepare, key) => prepare([cart(key)], {}, AS_NEW_KEY)],
       ["two types", 1, (prepare, key) => prepare([cart(key), user(key)])],
       ["an alarm", 4, (prepare, key) => prepare([cart(key)], { alarms: ALARM })],
       ["a new key with an alarm", 4, (prepare, key) => prepare([cart(key)], { alarms: ALARM }, AS_NEW_KEY)],
       ["500 UUID keys of one type", 1, (prepare) => prepare(uuids(500).map(cart), document)],
-      [
-        "500 UUID keys of two types",
-        1,
-        (prepare) =>
-          prepare(
-            uuids(250).flatMap((key) => [cart(key), user(key)]),
-            document,
-          ),
-      ],
+      ["128 UUID keys of two types", 1, (prepare) => prepare(ofTwoTypes(128), document)],
+      ["500 UUID keys of two types", 4, (prepare) => prepare(ofTwoTypes(500), document)],
       ["500 new UUID keys", 1, (prepare) => prepare(uuids(500).map(cart), document, AS_NEW_KEY)],
     ];
 

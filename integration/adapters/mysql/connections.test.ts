@@ -175,6 +175,33 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
     await expect.poll(() => store.claim([idOf("a")])).toHaveLength(1);
   });
 
+  it("take little more of the server's memory for large commits to existing records than for new ones", async () => {
+    await using store = mysqlStore({
+      url: `${server.url()}?connectionLimit=1`,
+      tablePrefix: "memory",
+      timeoutMs: 60_000,
+    });
+    const ids = Array.from({ length: 999 }, (_, at) => ({ collection: `shop/${at % 2}`, key: String(at) }));
+    const content = { state: "1", alarms: [], shard: 0 };
+    const records = (await store.claim(ids)).map(
+      ({ version }, at) => ({ ...ids[at], ...content, version }) as RecordWrite,
+    );
+    const guard = records.pop() as RecordWrite;
+    const used = async () => Number((await server.run("SHOW GLOBAL STATUS LIKE 'Memory_used'"))[0]?.Value);
+    const growthFor = async (writesOf: (length: number) => RecordWrite[]) => {
+      const before = await used();
+      for (const length of [250, 500, 998]) expect(await store.commit(writesOf(length))).not.toContain("fenced");
+      return (await used()) - before;
+    };
+    const ofNew = await growthFor((length) =>
+      Array.from({ length }, (_, at) => ({ ...guard, key: `${length}/${at}`, guard })),
+    );
+    const ofExisting = await growthFor((length) =>
+      records.slice(0, length).map((record) => ({ ...record, version: record.version++ })),
+    );
+    expect(ofExisting).toBeLessThan(ofNew);
+  });
+
   it("are replaced if a router has forgotten all of them", async () => {
     await using door = await faultProxy({ port: server.port });
     await using store = mysqlStore({ url: `${server.url(undefined, door.port)}?connectionLimit=1`, timeoutMs: 300 });
