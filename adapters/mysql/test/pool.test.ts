@@ -22,3 +22,20 @@ it("the connections of a burst close after ten seconds, also while single reques
   expect(end).toHaveBeenCalledTimes(6);
   expect(open).toHaveBeenCalledTimes(6);
 });
+
+it("a connection that waits for a distant renewal keeps the process alive no longer than any other", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const stream = { destroyed: false, ref: vi.fn(), unref: vi.fn() };
+  const [open, end] = [vi.fn(async () => ({ stream }) as unknown as Connection), vi.fn()];
+  const source = { address: "db", host: "db", database: "shop", limit: 6, isBorrowed: false, open, end, close() {} };
+  const pool = new Pool(source, 3_000, 120_000);
+  const take = () => pool.take(new AbortController().signal, true);
+  pool.release(await take());
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(stream.unref).toHaveBeenCalled();
+  await vi.advanceTimersByTimeAsync(30_000);
+  stream.ref.mockClear();
+  await take();
+  expect([open.mock.calls.length, stream.ref.mock.calls.length]).toEqual([1, 1]);
+});

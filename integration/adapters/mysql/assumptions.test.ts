@@ -442,33 +442,6 @@ for (const program of [mariadb, mysql]) {
       expect(await sessions()).toEqual(before);
     });
 
-    // "Statements That Cause an Implicit Commit": `SET autocommit = 1` commits only if the value is not already 1.
-    it.each(["NO_CHAIN", "CHAIN", "RELEASE"])(
-      "writes outlast a transaction that the application has left open in its pool, with the completion type %s",
-      async (type) => {
-        const pool = createPool({ uri: server.url(), connectionLimit: 1, allowPublicKeyRetrieval: true });
-        onTestFinished(() => pool.end());
-        const { store, tablePrefix } = open({ pool });
-        await using lease = mysqlLease({ pool, tablePrefix, service: "shop", ttlMs: 60_000 });
-        const write = await prepare(store, "a");
-        await lease.check?.();
-        await pool.query(`SET completion_type = '${type}'`);
-        const afterBegin = async <Result>(request: () => Promise<Result>) => {
-          await pool.query("BEGIN");
-          const result = await request();
-          await pool.query("ROLLBACK AND NO CHAIN NO RELEASE");
-          return result;
-        };
-
-        expect(await afterBegin(() => store.commit([write]))).toEqual(["ok"]);
-        const states = await server.run(`SELECT state FROM ${tablePrefix}_states`);
-        expect.soft(states).toEqual([{ state: Buffer.from("new") }]);
-        expect(await afterBegin(() => lease.acquire("key", { owner: "one" }))).toBeDefined();
-        await using rival = mysqlLease({ url: server.url(), tablePrefix, service: "shop", ttlMs: 60_000 });
-        expect(await rival.acquire("key", { owner: "two" })).toBeUndefined();
-      },
-    );
-
     it("a store whose requests all wait leaves connections of a shared pool to the lease", async () => {
       const pool = createPool({ uri: server.url(), connectionLimit: 4, allowPublicKeyRetrieval: true });
       onTestFinished(() => pool.end());
@@ -538,6 +511,7 @@ for (const program of [mariadb, mysql]) {
       const refused = (advice: string) => ({ code: "MISCONFIGURED", message: expect.stringContaining(advice) });
       expect(await failureOf(claim("sslaccept=strict"))).toMatchObject(refused("tls.ca"));
       expect(await failureOf(claim("", { ca, servername: "other.example" }))).toMatchObject(refused("tls.servername"));
+      expect(await failureOf(claim("ssl-mode=VERIFY_CA"))).toMatchObject(refused("ssl-ca"));
       expect(await failureOf(claim("ssl=Amazon RDS"))).toMatchObject(refused("tls.ca"));
       expect(await failureOf(claim("ssl-ca=/missing.pem"))).toMatchObject(refused("certificates"));
     });

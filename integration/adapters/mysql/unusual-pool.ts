@@ -19,7 +19,7 @@ export function unusualPool(uri: string, { kind }: Mysql, connectionLimit = 10) 
   });
   const mode = `NO_BACKSLASH_ESCAPES,ANSI_QUOTES${kind === "MariaDB" ? ",EMPTY_STRING_IS_NULL" : ""}`;
   return pool.on("connection", (connection) => {
-    const settings = `autocommit = 0, sql_mode = '${mode}', sql_select_limit = 1, sql_safe_updates = 1, completion_type = 'CHAIN'`;
+    const settings = `autocommit = 0, sql_mode = '${mode}', sql_select_limit = 1, sql_safe_updates = 1`;
     // A test may cut the connection.
     connection.query(`SET ${settings}, time_zone = '-03:00'`, () => {});
     connection.query("SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY", () => {});

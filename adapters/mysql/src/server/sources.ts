@@ -1,19 +1,15 @@
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { detached, fileError, formatEndpoint, secretText } from "@rollcall/core";
+import { fileError, formatEndpoint, secretText } from "@rollcall/core";
 import { PasswordBackoff, readCredentialFile, tlsOptions } from "@rollcall/core/adapter";
 import { whenWithoutTls } from "./greeting.js";
 import { isWrongPassword } from "./logins.js";
 import type { Destination } from "./url.js";
 
-/** The result of `createPool` of `mysql2` or `mysql2/promise`. */
-export interface MysqlPool {
-  getConnection(...parameters: never[]): unknown;
-}
-
 /** What the adapter uses of a connection of `mysql2`. */
 export interface Connection {
-  readonly stream: Duplex;
+  /** A socket, unless the pool of the application makes another stream. */
+  readonly stream: Duplex & Partial<Pick<Socket, "ref" | "unref">>;
   readonly threadId: number;
   execute(options: object, values: unknown[], done: (error: Error | null, result: unknown) => void): unknown;
   query(options: object, done: (error: Error | null, result: unknown) => void): unknown;
@@ -33,6 +29,8 @@ export interface Source {
   readonly isBorrowed: boolean;
   /** @throws Error with the code `GIVEN_UP` if the attempt was ended without a result */
   open(signal: AbortSignal, timeoutMs: number): Promise<Connection>;
+  /** Notes that the application has locked tables on a connection, so that `open` takes another one for a while. */
+  avoid?(connection: Connection): void;
   /** Takes back a connection that works. */
   end(connection: Connection): void;
   /** Ends the attempts to connect. */
@@ -46,37 +44,12 @@ const GREETING_MS = 1_500;
 /** How long a handshake may go on after `close`. */
 const CLOSE_MS = 500;
 
-const givenUp = () => Object.assign(new Error("The connection attempt was given up"), { code: "GIVEN_UP" });
+export const givenUp = () => Object.assign(new Error("The connection attempt was given up"), { code: "GIVEN_UP" });
 
 export function destroy(connection: Connection): void {
   connection.destroy();
   // The driver only ends its side, and would wait for a silent server.
   connection.stream.destroy();
-}
-
-export function borrowedSource(given: MysqlPool): Source {
-  // A pool with promises wraps one with callbacks.
-  const pool = Object(given).pool ?? given;
-  const { connectionConfig, connectionLimit } = pool.config;
-  const { database, host, port, socketPath } = connectionConfig;
-  const backoff = new PasswordBackoff(isWrongPassword);
-  // Callbacks of the application run in the context that has opened or released a connection, so tracing stays on there.
-  const take = () =>
-    new Promise<Connection>((resolve, reject) => {
-      const done = (error: unknown, connection: Connection) => (error ? reject(error) : resolve(connection));
-      detached(() => pool.getConnection(done));
-    });
-  return {
-    address: socketPath ?? formatEndpoint({ host, port }),
-    host: socketPath ? undefined : host,
-    database,
-    limit: connectionLimit || Number.POSITIVE_INFINITY,
-    isBorrowed: true,
-    // Back off a wrong password only while the pool is empty. Otherwise `take` may reuse a connection without a login.
-    open: () => (pool._allConnections?.length === 0 ? backoff.attempt(() => connectionConfig.password, take) : take()),
-    end: (connection) => detached(() => Object(connection).release()),
-    close() {},
-  };
 }
 
 /**
