@@ -161,7 +161,7 @@ const ADAPTERS: Record<string, Variants> = {
   mongodb: () => [
     ...varied(
       mongodbDiscovery,
-      { service, url: `mongodb://${LOGIN}a/shop?tlsCertificateKeyFilePassword=${SECRET}&appName=${SECRET}` },
+      { service, url: `mongodb://${LOGIN}a/shop?tls=true&tlsCertificateKeyFilePassword=${SECRET}&appName=${SECRET}` },
       ...urls("mongodb://a", "mongodb://a/?dbName=x", "mongodb://a:1/shop", "mongodb+srv://a/shop"),
       { service: "mail" },
       { database: "staging" },

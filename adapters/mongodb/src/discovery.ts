@@ -94,6 +94,7 @@ export function discoveryOn(
     /** Changes the document if it is this writer's. Resolves with whether any writer has a live one at the address. */
     const refresh = (signal: AbortSignal, u: object[]) =>
       instances.ask(signal, async (requests) => {
+        connection.expectRenewal(writer, true);
         if ((await requests.update({ q: { _id, writer, ...IS_ALIVE }, u })) === 1) return true;
         return (await requests.aggregate([{ $match: { _id, ...IS_ALIVE } }])).length > 0;
       });
@@ -103,15 +104,18 @@ export function discoveryOn(
         await instances.askPrepared(signal, (requests) =>
           requests.update({ q: { _id }, u: rewrite(self), upsert: true }),
         );
+        connection.expectRenewal(writer, true);
       },
       async update(self, request) {
         if (!(await refresh(request.signal, rewrite(self)))) await this.register(self, request);
       },
       renew: (_, { signal }) => refresh(signal, [renewal]),
-      unregister: (_, { signal }) =>
-        instances.ask(signal, (requests) =>
+      unregister(_, { signal }) {
+        connection.expectRenewal(writer, false);
+        return instances.ask(signal, (requests) =>
           requests.update({ q: { _id, writer }, u: [{ $project: { _id: 1 } }, { $set: TOMBSTONE }] }),
-        ),
+        );
+      },
     };
   }
 

@@ -57,6 +57,20 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     });
   });
 
+  // "Transactions": a transaction belongs to a session, and the driver uses one only for the commands that name it.
+  it("a store neither joins nor ends a transaction that the application has open on its client", async () => {
+    await using client = new MongoClient(set.url("lent", "&maxPoolSize=1"));
+    await using store = mongodbStore({ client, timeoutMs: 30_000 });
+    const debits = await client.db().createCollection("debits");
+    await using session = client.startSession();
+    session.startTransaction();
+    await debits.insertOne({ amount: 1 }, { session });
+    expect(await store.commit([await prepare(store, "kept")])).toEqual(["ok"]);
+    await session.abortTransaction();
+    expect(await debits.countDocuments()).toBe(0);
+    expect(await store.read?.([ID])).toMatchObject([{ state: "kept" }]);
+  });
+
   it("connections stay few while replication stalls, and some are left to discovery", async () => {
     await using parts = mongodbBackend({ url: set.url("stalled", "&appName=stalled") }).open({ system: "orders" });
     const store = parts.store as Store;

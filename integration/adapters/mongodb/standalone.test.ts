@@ -11,6 +11,7 @@ import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { freePort } from "../../harness/ports.ts";
 import { MongodbServer, ROOT } from "../../harness/servers/mongodb.ts";
 import { expectOneActorToFail } from "../rejected-state.ts";
+import { exportOf } from "../store-export.ts";
 import { expectOneServiceAtATime } from "../two-services.ts";
 import { mongodb } from "./programs.ts";
 
@@ -92,18 +93,26 @@ describe.skipIf(!mongodb)("mongodbBackend", () => {
     expect(await committed).toEqual(["ok"]);
   });
 
-  it("warns once if its URL or client names no database", async () => {
-    await using client = await MongoClient.connect(urlOf(""));
-    const counts: number[] = [];
-    for (const options of [{ url: urlOf("") }, { client }, { url: urlOf("test") }, { client, database: "test" }]) {
-      await using parts = mongodbBackend(options).open({ system: "orders" });
-      const warnings: string[] = [];
-      const warn = (_: object, message: string) => void warnings.push(message);
-      for (const key of ["a", "b"]) await parts.store?.claim([{ collection, key }], { logger: { warn } });
-      counts.push(warnings.filter((message) => message.includes("no database is named")).length);
+  it("finds the records in the driver's default database with each step that its refusal names", async () => {
+    // Without authSource, so that a database in the path would break the login.
+    const url = `mongodb://${ROOT.name}:${ROOT.secret}@${server.address}/?appName=unnamed`;
+    await using client = await MongoClient.connect(url);
+    const kept = { collection, key: "kept" };
+    await client
+      .db()
+      .collection<{ _id: object }>("rollcall_states")
+      .insertOne({ _id: kept, version: 1, state: '{"values":{}}', alarms: [] } as never);
+    for (const options of [{ url }, { client }]) expect(() => mongodbBackend(options)).toThrow('database: "test"');
+    for (const backend of [
+      mongodbBackend({ url, database: "test", timeoutMs: 20_000 }),
+      mongodbBackend({ client, database: "test", timeoutMs: 20_000 }),
+      backendFromUrl(`${url}&database=test&timeoutMs=20000`, [mongodbAdapter]),
+    ]) {
+      await using parts = backend.open({ system: "shop" });
+      expect(await parts.store?.claim([kept])).toMatchObject([{ state: '{"values":{}}' }]);
     }
-    expect(counts).toEqual([1, 1, 0, 0]);
-    expect(await statesOf("test").countDocuments()).toBe(2);
+    await expect(exportOf(url)).rejects.toThrow();
+    expect(await exportOf(`${url}&database=test`)).toContain("kept");
   });
 
   it("keeps an entity through a restart of its node, for a user with only readWrite", async () => {
@@ -146,7 +155,7 @@ describe.skipIf(!mongodb)("mongodbBackend", () => {
   });
 
   it("leaves the client of the application open, and uses the same database as with its URL", async () => {
-    const url = urlOf("");
+    const url = urlOf("test");
     const client = await new MongoClient(url).connect();
     let isClosed = false;
     client.on("topologyClosed", () => (isClosed = true));
@@ -499,6 +508,31 @@ describe.skipIf(!mongodb)("the parts", () => {
     expect(await discovery.lookup()).toEqual([self]);
   });
 
+  it("close their client after the usual time if nothing is left to renew, however long ttlMs is", async () => {
+    const options = (name: string) => ({ service: name, url: urlOf("idle", `&appName=idle-${name}`), ttlMs: 120_000 });
+    const [self, owner] = [{ host: "10.0.0.7", port: 7337 }, { owner: "one" }];
+    await using holding = mongodbLease(options("holding"));
+    await using released = mongodbLease(options("released"));
+    await using refused = mongodbLease({ ...options("refused"), service: "holding" });
+    await using announced = mongodbDiscovery(options("announced"));
+    await using withdrawn = mongodbDiscovery(options("withdrawn"));
+    await using usual = mongodbStore({ url: options("usual").url, timeoutMs: 20_000 });
+    await holding.acquire("kept", owner);
+    for (const lease of [holding, released]) await (await lease.acquire("given", owner))?.release();
+    expect(await refused.acquire("kept", { owner: "two" })).toBeUndefined();
+    await announced.announce(self);
+    await (await withdrawn.announce(self))[Symbol.asyncDispose]();
+    await usual.claim([{ collection, key: "a" }]);
+
+    const connected = async () => {
+      const all = [{ $currentOp: { allUsers: true, idleConnections: true } }, { $match: { appName: /^idle-/ } }];
+      const sessions = await server.client.db("admin").aggregate(all).toArray();
+      return [...new Set(sessions.map(({ appName }) => appName))].sort();
+    };
+    await expect.poll(connected, { timeout: 60_000 }).not.toContain("idle-usual");
+    expect(await connected()).toEqual(["idle-announced", "idle-holding"]);
+  });
+
   it("take a key and an owner that begin with $ literally", async () => {
     await using lease = mongodbLease({ service: "$orders", url: urlOf("dollars") });
     await using _held = await lease.acquire("$key", { owner: "$owner" });
@@ -507,16 +541,16 @@ describe.skipIf(!mongodb)("the parts", () => {
 
   it("name a refused connection also if the time is over before the driver gives up", async () => {
     const password = () => pause(1_000, "sesame");
-    await using store = mongodbStore({ url: `mongodb://a@127.0.0.1:${await freePort()}`, password });
+    await using store = mongodbStore({ url: `mongodb://a@127.0.0.1:${await freePort()}/shop`, password });
     const refusal = { code: "UNAVAILABLE", message: expect.stringContaining("ECONNREFUSED") };
     await expect(store.claim([{ collection, key: "a" }])).rejects.toMatchObject(refusal);
   });
 
   it.for([
     ["a wrong password", () => urlOf("shop").replace(ROOT.secret, "sesame"), "UNAUTHENTICATED"],
-    ["an unknown parameter", () => `mongodb://a:sesame@${server.address}/?nonsense=1`, "MISCONFIGURED"],
-    ["a password that is not encoded", () => `mongodb://a:sesame%@${server.address}`, "MISCONFIGURED"],
-    ["a closed port", async () => `mongodb://a:sesame@127.0.0.1:${await freePort()}`, "UNAVAILABLE"],
+    ["an unknown parameter", () => `mongodb://a:sesame@${server.address}/shop?nonsense=1`, "MISCONFIGURED"],
+    ["a password that is not encoded", () => `mongodb://a:sesame%@${server.address}/shop`, "MISCONFIGURED"],
+    ["a closed port", async () => `mongodb://a:sesame@127.0.0.1:${await freePort()}/shop`, "UNAVAILABLE"],
   ] as const)("name the server and not the password for %s", async ([, url, code]) => {
     await using store = mongodbStore({ url: await url() });
     const error = await store.claim([{ collection, key: "a" }]).catch((thrown) => thrown);

@@ -29,10 +29,15 @@ export function withoutReadPreference(url: MongodbUrl): MongodbUrl {
   return { ...url, rest };
 }
 
-/** The database that the driver uses for a URL. The name stays percent-encoded. */
-export function databaseOf({ rest }: MongodbUrl): string {
+/** The database that a URL names, as the driver reads it. The name stays percent-encoded. */
+export function namedDatabaseOf({ rest }: MongodbUrl): string | undefined {
   const read = rest.replace(/#.*/s, "");
-  return /^\/([^?]+)/.exec(read)?.[1] ?? /^[^?]*\?(?:.*&)?dbName=([^&]+)/i.exec(read)?.[1] ?? "test";
+  return /^\/([^?]+)/.exec(read)?.[1] ?? /^[^?]*\?(?:.*&)?dbName=([^&]+)/i.exec(read)?.[1];
+}
+
+/** The database that the driver uses for a URL. */
+export function databaseOf(url: MongodbUrl): string {
+  return namedDatabaseOf(url) ?? "test";
 }
 
 /** The hosts with their ports, or the domain whose SRV records name them, for messages. */
