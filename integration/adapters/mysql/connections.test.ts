@@ -1,7 +1,7 @@
 /** What the adapter costs a server that it shares. The comments name the sections of MySQL's manual. */
 import { faultProxy } from "@rollcall/conformance";
 import { type Announcer, backendFromUrl, type ServiceDiscovery } from "@rollcall/core";
-import type { RecordWrite, Store } from "@rollcall/core/store";
+import type { RecordId, RecordWrite, Store } from "@rollcall/core/store";
 import { createTablesSql, mysqlAdapter, mysqlBackend, mysqlStore } from "@rollcall/mysql";
 import { createPool } from "mysql2/promise";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -175,7 +175,7 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
     await expect.poll(() => store.claim([idOf("a")])).toHaveLength(1);
   });
 
-  it("take little more of the server's memory for large commits to existing records than for new ones", async () => {
+  it("take less of the server's memory for large commits to existing records than to new ones", async () => {
     await using store = mysqlStore({
       url: `${server.url()}?connectionLimit=1`,
       tablePrefix: "memory",
@@ -183,9 +183,11 @@ describe.skipIf(!mariadb)("the connections to MariaDB", () => {
     });
     const ids = Array.from({ length: 999 }, (_, at) => ({ collection: `shop/${at % 2}`, key: String(at) }));
     const content = { state: "1", alarms: [], shard: 0 };
-    const records = (await store.claim(ids)).map(
-      ({ version }, at) => ({ ...ids[at], ...content, version }) as RecordWrite,
-    );
+    const records = (await store.claim(ids)).map(({ version }, at) => ({
+      ...(ids[at] as RecordId),
+      ...content,
+      version,
+    }));
     const guard = records.pop() as RecordWrite;
     const used = async () => Number((await server.run("SHOW GLOBAL STATUS LIKE 'Memory_used'"))[0]?.Value);
     const growthFor = async (writesOf: (length: number) => RecordWrite[]) => {

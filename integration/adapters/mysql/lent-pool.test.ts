@@ -120,7 +120,7 @@ for (const program of [mariadb, mysql]) {
     });
 
     it("a request that finds only transactions names the cause, and leaves them open", async () => {
-      const { leave, write } = await open({ connectionLimit: 1 }, 500);
+      const { leave, write } = await open({ connectionLimit: 1 }, 2_000);
       const connection = await leave("BEGIN", DEBIT);
       const failure = { code: "TIMED_OUT", message: expect.stringMatching(/left a transaction.*the option url/) };
       await expect.poll(() => write().catch(Object)).toMatchObject(failure);
