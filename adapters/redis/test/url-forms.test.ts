@@ -63,6 +63,7 @@ testUrlForms("redisDiscovery", (url) => redisDiscovery({ service: "orders", url 
     url: `${BASE}?${name}=${HIDDEN}`,
     refused: `redis: the parameter ${name} ${PLACE}`,
   })),
+  { url: `${BASE}?path=/run/${HIDDEN}.sock`, from: "ioredis", refused: "the parameter path in the URL is not used" },
   { url: `${BASE}/2?db=1`, refused: "in the database 2. Remove it to stay in the present cluster" },
   { url: `redis://cache.example?password=${HIDDEN}`, warns: ["UNUSED_PART: redis: the parameter password"] },
   { url: `redis://app:12?${HIDDEN}=x@cache.example`, warns: ["parameter 1 in the URL is not used"] },
