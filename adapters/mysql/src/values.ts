@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { DiscoveryError } from "@rollcall/core";
 import type { ValuesDefinition } from "@rollcall/core/lease";
-import { coded } from "./server/failures.js";
+import { coded } from "./server/coded.js";
 import type { Run } from "./server/requests.js";
 import { IS_PRIMARY, type Session } from "./server/session.js";
 import { MICROSECONDS } from "./server/tables.js";

@@ -1,5 +1,5 @@
 /** What the application can change on a connection of its pool, and the adapter neither undoes nor accepts. */
-import { coded } from "./failures.js";
+import { coded } from "./coded.js";
 
 /** The database of all sessions of a pool: the one that the pool names, or else the first one that a session had. */
 export interface Place {

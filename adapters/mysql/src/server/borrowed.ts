@@ -7,7 +7,8 @@
  */
 import { detached, formatEndpoint, scheduleTimeout, systemClock } from "@rollcall/core";
 import { PasswordBackoff } from "@rollcall/core/adapter";
-import { coded, isConnectionLost } from "./failures.js";
+import { coded } from "./coded.js";
+import { isConnectionLost } from "./failures.js";
 import { isWrongPassword } from "./logins.js";
 import { hasTransaction } from "./session.js";
 import { type Connection, destroy, givenUp, type Source } from "./sources.js";
