@@ -69,12 +69,10 @@ it.skipIf(!namespaces || !etcd).for([
     for (const node of nodes) expect(await node.ask("requires")).toEqual(["secret"]);
     while (nodes.length > 0) await removeOldest();
 
-    for (const [key, counts = []] of Object.entries(Object.groupBy(results, (result) => result.charAt(0)))) {
-      expect(counts.toSorted()).toEqual(
-        numbersTo(counts.length)
-          .map((count) => `${key} ${count}`)
-          .sort(),
-      );
+    for (const key of "abcdef") {
+      const ofKey = results.filter((result) => result.startsWith(key));
+      const expected = numbersTo(ofKey.length).map((count) => `${key} ${count}`);
+      expect(ofKey.sort()).toEqual(expected.sort());
     }
     console.log(`The nodes made ${results.length} calls.`);
   },

@@ -2,13 +2,12 @@ import { quietLogger } from "@rollcall/cluster";
 import type { Store } from "@rollcall/core/store";
 import { SimulatedStore, VirtualClock } from "@rollcall/testkit";
 import { expect, it, vi } from "vitest";
-import { copyOf, formatIdentity } from "../../../src/storage/io/identity/identity-record.js";
 import { ServiceAdmission } from "../../../src/storage/io/identity/service-admission.js";
 import { formatService, parseService, serviceRecordOf } from "../../../src/storage/io/identity/service-record.js";
 
 const RECORD = serviceRecordOf("shop");
 
-/** A node of `orders`, while a node of `billing` is listed. */
+/** A node of `orders`, on a database on which `billing` has run, too. */
 function contended() {
   const clock = new VirtualClock();
   const database = new SimulatedStore({ clock });
@@ -18,19 +17,20 @@ function contended() {
     claim: vi.fn<Store["claim"]>(direct.claim),
     commit: vi.fn<Store["commit"]>(direct.commit),
   };
-  const nodes = async () =>
-    ["billing", "orders"].map((service) => ({ service, id: `${service}-1`, remainingMs: 9_000 }));
+  const read = vi.fn(async (_service: string): Promise<object | undefined> => ({}));
+  const leaseOf = (service: string) =>
+    ({ values: { read: () => read(service) }, async [Symbol.asyncDispose]() {} }) as never;
   const admission = new ServiceAdmission({
     store,
-    shared: { service: "orders", separatedBy: "another database", nodes },
+    shared: { service: "orders", separatedBy: "another database", leaseOf },
     node: { clock, logger: quietLogger, random: () => 0.5, self: { system: "shop" } as never },
     signal: new AbortController().signal,
   });
-  const plant = async (state: string, id = RECORD) => {
-    const [record] = await direct.claim([id]);
-    await direct.commit([{ ...id, version: record?.version ?? 0, state, alarms: [], shard: 0 }]);
+  const plant = async (state: string) => {
+    const [record] = await direct.claim([RECORD]);
+    await direct.commit([{ ...RECORD, version: record?.version ?? 0, state, alarms: [], shard: 0 }]);
   };
-  return { admission, clock, direct, owner: () => parseService(database.read(RECORD)?.state), plant, store };
+  return { admission, clock, direct, owner: () => parseService(database.read(RECORD)?.state), plant, read, store };
 }
 
 it.each(["claim", "commit"] as const)(
@@ -56,12 +56,15 @@ it("a service whose every commit is fenced gives up, and is admitted when the co
   expect([admission.isAdmitted, owner()]).toEqual([true, "orders"]);
 });
 
-it("a service whose listed node has signed the identity is admitted, although the record names another", async () => {
-  const { admission, clock, owner, plant } = contended();
-  await clock.settle(plant(formatService("billing")));
-  await clock.settle(plant(formatIdentity({ id: "first", by: "orders-1" }), copyOf("shop", 3)));
-  await clock.settle(admission.admit());
-  expect([admission.isAdmitted, owner()]).toEqual([true, "orders"]);
+it("a service takes the records only when its access record shows other services that it has run", async () => {
+  const { admission, clock, owner, read } = contended();
+  read.mockResolvedValue(undefined);
+  const admitted = admission.admit();
+  await clock.advance(1_000);
+  expect(owner()).toBeUndefined();
+  read.mockResolvedValue({});
+  await clock.settle(admitted);
+  expect(owner()).toBe("orders");
 });
 
 it("a damaged record of the service is replaced", async () => {

@@ -33,9 +33,6 @@ export const copyOf = (system: string, copy: number): RecordId => ({
   key: `copy/${copy}`,
 });
 
-export const allCopies = (system: string): RecordId[] =>
-  Array.from({ length: COPIES }, (_, copy) => copyOf(system, copy));
-
 export const anyCopy = (random: Random): number => Math.floor(random() * COPIES);
 
 export function newId(clock: Clock, random: Random): string {
