@@ -31,11 +31,11 @@ export async function expectOneServiceAtATime(backendOf: (service: string) => Ba
     await using production = await start("production");
     expect(await production.add()).toBe(1);
     await using staging = await start("staging");
-    await expect(staging.add()).rejects.toThrow(`"production". Give "staging" another database or ${option}`);
+    await expect(staging.add()).rejects.toThrow(`Otherwise give "staging" another database or ${option}`);
     expect(await production.add()).toBe(2);
   }
   await using staging = await start("staging");
-  await expect(staging.add()).rejects.toThrow("rollcall store rename --system bank --to-service staging");
+  await expect(staging.add()).rejects.toThrow("rollcall store rename STORE --system bank --to-service staging");
   await using production = await start("production");
   expect(await production.add()).toBe(3);
 }

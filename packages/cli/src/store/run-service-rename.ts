@@ -13,10 +13,23 @@ export function prepareServiceRename(values: OptionValues): (session: Session) =
   return async (session) => {
     const { progress, records } = session;
     const id = { collection: `${system}/~identity`, key: "service" };
-    const [state] = await records.states([id]);
-    if (!state) throw new Error(`no service owns records of ${system} in ${records.name}. ${await records.overview()}`);
+    if (!(await records.has(id.collection)))
+      throw new Error(`no node of ${system} has used ${records.name}. ${await records.overview()}`);
     await RunningNodes.requireNone(session, [system]);
-    await records.overwrite([id], { state: JSON.stringify({ format: 1, service }), alarms: [] });
+    const [state] = await records.states([id]);
+    const former = ownersIn(state).filter((name) => name !== service);
+    await records.overwrite([id], { state: JSON.stringify({ format: 1, service, former }), alarms: [] });
     progress.say(`The records of ${system} in ${records.name} now belong to the service ${service}.`);
   };
+}
+
+/** The present and the former owners. They show a node that the records have not come from another database. */
+function ownersIn(state: string | null | undefined): string[] {
+  try {
+    const { former = [], service } = JSON.parse(state ?? "{}");
+    return [...former, service].filter((name) => typeof name === "string");
+  } catch {
+    // A damaged record is replaced.
+    return [];
+  }
 }

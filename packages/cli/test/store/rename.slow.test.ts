@@ -15,12 +15,13 @@ const movedTo = (collection: string, rows: readonly Row[]) => sorted(rows.map((e
 describe("rollcall store rename --to-service", () => {
   const toService = (where: string, system: string, ...more: string[]) =>
     rollcallStore("rename", where, "--system", system, "--to-service", "checkout", ...more);
-  const owner = (service: string) => row("shop/~identity service", JSON.stringify({ format: 1, service }));
+  const owner = (service: string, former?: string[]) =>
+    row("shop/~identity service", JSON.stringify({ format: 1, service, former }));
 
   it("names the new owner of the records, and changes no other record", async () => {
     const store = await TestStore.with(...carts(2), owner("shop"));
     expect(await toService(store.path, "shop")).toMatchObject({ code: 0 });
-    expect(await store.rows()).toEqual([...carts(2), owner("checkout")]);
+    expect(await store.rows()).toEqual([...carts(2), owner("checkout", ["shop"])]);
   });
 
   it("refuses a system that the store does not have, and a second rename in the same command", async () => {

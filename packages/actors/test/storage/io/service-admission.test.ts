@@ -30,7 +30,15 @@ function contended() {
     const [record] = await direct.claim([RECORD]);
     await direct.commit([{ ...RECORD, version: record?.version ?? 0, state, alarms: [], shard: 0 }]);
   };
-  return { admission, clock, direct, owner: () => parseService(database.read(RECORD)?.state), plant, read, store };
+  return {
+    admission,
+    clock,
+    direct,
+    owner: () => parseService(database.read(RECORD)?.state)?.service,
+    plant,
+    read,
+    store,
+  };
 }
 
 it.each(["claim", "commit"] as const)(
@@ -65,6 +73,13 @@ it("a service takes the records only when its access record shows other services
   read.mockResolvedValue({});
   await clock.settle(admitted);
   expect(owner()).toBe("orders");
+});
+
+it("a service does not take the records from a renamed one that has not started yet", async () => {
+  const { admission, clock, plant, read } = contended();
+  read.mockImplementation(async (service) => (service === "checkout" ? undefined : {}));
+  await clock.settle(plant(JSON.stringify({ format: 1, service: "checkout", former: ["billing"] })));
+  await expect(clock.settle(admission.admit())).rejects.toThrow('belong to the service "checkout"');
 });
 
 it("a damaged record of the service is replaced", async () => {

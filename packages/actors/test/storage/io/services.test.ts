@@ -8,7 +8,7 @@ import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
 import { seeds } from "../../../../membership/test/support/seeds.js";
 
-const REFUSED = 'its records belong to the service "production". Give "staging" another schema';
+const REFUSED = /its records belong to the service "production"\..* Otherwise give "staging" another schema/;
 
 class Account extends DistributedActor.with("add") {
   add(amount: number): number {

@@ -4,7 +4,7 @@ import { backoffMs, untraced } from "@rollcall/core/internal";
 import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core/store";
 import { accessKeyOf } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../../kernel/index.js";
-import { formatService, parseService, serviceRecordOf } from "./service-record.js";
+import { formatService, parseService, type ServiceRecord, serviceRecordOf } from "./service-record.js";
 
 /**
  * How often a node tries to record its service as the one that uses the store. An attempt fails if another node loads
@@ -34,8 +34,8 @@ export interface AdmissionContext {
  * may use them.
  *
  * The records belong to the service that the service record names, whether or not one of its nodes runs: production
- * can be scaled to zero when staging starts. The exception is a service that has never run on this database, and so
- * has no access record in it. Its records come from a dump, and go to the first service that uses them.
+ * can be scaled to zero when staging starts. The exception is a service that has never run on this database under
+ * any name, and so has no access record in it. Its records come from a dump, and go to the first service that uses them.
  *
  * Once a node is admitted, it never checks again, so no other service can make its calls fail. A refused node that hosts
  * a stored type checks again about every second, because `StoreAgreement` keeps trying to read the identity of the store.
@@ -69,8 +69,8 @@ export class ServiceAdmission {
     const owner = await this.#acquire();
     this.isAdmitted = owner === service;
     if (this.isAdmitted) return;
-    const command = `rollcall store rename --system ${node.self.system} --to-service ${service}`;
-    const advice = `Give "${service}" ${separatedBy}. If "${service}" is the new name of "${owner}", or has a copy of its database, stop all nodes and run \`${command}\``;
+    const command = `rollcall store rename STORE --system ${node.self.system} --to-service ${service}`;
+    const advice = `If they are the records of "${service}", as after a rename, a restore or a copy, stop all nodes and run \`${command}\`. Otherwise give "${service}" ${separatedBy}`;
     const error = this.#error("MISCONFIGURED", `its records belong to the service "${owner}". ${advice}`);
     if (this.#refusal === undefined)
       node.logger.error({ store: store.name, err: error }, "another service has the store, so this node loads nothing");
@@ -101,12 +101,12 @@ export class ServiceAdmission {
       const [{ state, version }] = (await store.claim([this.#record], this.#request)) as [StoredRecord];
       const recorded = parseService(state);
       const owner = await this.#ownerBy(recorded);
-      if (owner === recorded) return owner;
+      if (owner === recorded?.service) return owner;
       const write = { ...this.#record, version, state: formatService(service), alarms: [], shard: 0 };
       if ((await store.commit([write], this.#request))[0] !== "ok") continue;
       if (recorded !== undefined)
         node.logger.info(
-          { store: store.name, from: recorded, to: service },
+          { store: store.name, from: recorded.service, to: service },
           "this service takes over records that were copied from another database",
         );
       return service;
@@ -114,9 +114,12 @@ export class ServiceAdmission {
     throw this.#error("UNAVAILABLE", "the store fences each commit of this node");
   }
 
-  async #ownerBy(recorded: string | undefined): Promise<string> {
+  async #ownerBy(recorded: ServiceRecord | undefined): Promise<string> {
     const { service } = this.#context.shared;
-    return recorded !== undefined && recorded !== service && (await this.#hasRun(recorded)) ? recorded : service;
+    if (recorded === undefined || recorded.service === service) return service;
+    // After a rename, the owner may not have started yet.
+    for (const name of [recorded.service, ...recorded.former]) if (await this.#hasRun(name)) return recorded.service;
+    return service;
   }
 
   /** Whether a node of a service has ever started on this database, or does so within `waitMs`. */

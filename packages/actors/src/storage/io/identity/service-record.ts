@@ -9,14 +9,23 @@ export const serviceRecordOf = (system: string): RecordId => ({ ...originalOf(sy
 
 export const formatService = (service: string): string => JSON.stringify({ format: FORMAT, service });
 
+export interface ServiceRecord {
+  /** The owner of the records. */
+  readonly service: string;
+  /** The owners before `rollcall store rename --to-service`. */
+  readonly former: readonly string[];
+}
+
 /**
- * Parses the name of the owning service from the service record. Undefined if the state is missing or damaged. It
- * ignores the version number in `format`, because later formats keep the field `service`.
+ * Undefined if the state is missing or damaged. It ignores the version number in `format`, because later formats keep
+ * these fields.
  */
-export function parseService(state: string | null | undefined): string | undefined {
+export function parseService(state: string | null | undefined): ServiceRecord | undefined {
   try {
-    const { service } = Object(JSON.parse(state ?? "null")) as { readonly service?: unknown };
-    return typeof service === "string" ? service : undefined;
+    const { former, service } = Object(JSON.parse(state ?? "null")) as Partial<Record<keyof ServiceRecord, unknown>>;
+    return typeof service === "string"
+      ? { service, former: Array.isArray(former) ? former.map(String) : [] }
+      : undefined;
   } catch {
     return undefined;
   }
