@@ -115,12 +115,16 @@ describe.each(["socketsLeave", "disconnectSockets"] as const)("a client that %s 
     expect([client.recovered, heard, await io.in("board").fetchSockets()]).toEqual([false, ["end"], []]);
   });
 
-  it("while a middleware checks it is disconnected, and hears nothing of its rooms", async () => {
+  it("while a middleware checks it is treated as if it were connected, and hears nothing of that room", async () => {
     const { ban, client, heard, io } = await away({ skipMiddlewares: false });
     io.use((_, accept) => void ban(1).then(() => accept()));
-    io.on("connection", () => io.to("board").emit("secret"));
+    io.on("connection", () => {
+      io.to("board").emit("secret");
+      io.to("user:eve").emit("end");
+    });
     client.connect();
-    await next(client, "disconnect");
-    expect([heard, await io.fetchSockets()]).toEqual([[], []]);
+    const stays = method === "socketsLeave";
+    await next(client, stays ? "end" : "disconnect");
+    expect([heard, await io.in("board").fetchSockets()]).toEqual([stays ? ["end"] : [], []]);
   });
 });
