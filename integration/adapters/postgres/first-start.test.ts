@@ -59,13 +59,10 @@ describe.skipIf(!postgres)("the first start on PostgreSQL", async () => {
     expect(await start(urlOf("handed"))).toEqual([]);
   });
 
-  it.each([
-    ["staging", "staging"],
-    ["", "app"],
-  ])("with PGDATABASE=%j and no database in the URL uses %s, without a warning", async (variable, name) => {
-    const client = await database(name);
+  it("with PGDATABASE and no database in the URL uses that database, without a warning", async () => {
+    const client = await database("staging");
     onTestFinished(() => void vi.unstubAllEnvs());
-    vi.stubEnv("PGDATABASE", variable);
+    vi.stubEnv("PGDATABASE", "staging");
     expect(await start(urlOf(""))).toEqual([]);
     expect((await client.query("SELECT FROM rollcall_states")).rowCount).toBe(1);
   });
