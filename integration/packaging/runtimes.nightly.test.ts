@@ -9,6 +9,7 @@ import { freePort } from "../harness/ports.ts";
 import { Child } from "../harness/processes/child.ts";
 import { IN_TIME_MS } from "../harness/timeouts.ts";
 import { Consumer } from "./consumer.ts";
+import { checkEncryption } from "./encryption-checks.ts";
 import { install } from "./npm.ts";
 import { PACKED } from "./packed-packages.ts";
 import { fileOfPage, replaced } from "./page-files.ts";
@@ -28,7 +29,7 @@ beforeAll(async () => {
   const names = ["cluster", "entities", "management", "mongodb", "mysql", "postgres", "sqlite", "static"];
   const used = PACKED.filter(({ shortName }) => names.includes(shortName));
   consumer = await Consumer.installing(used);
-  for (const name of ["node.mts", "shutdown.mts", "certificates.mts"])
+  for (const name of ["node.mts", "shutdown.mts", "certificates.mts", "disturbed.mts", "first-dial.mts"])
     consumer.write(name, readFileSync(new URL(`programs/${name}`, import.meta.url), "utf8"));
   consumer.write("show.ts", fileOfPage("start/tutorial", "show.ts"));
 }, 600_000);
@@ -168,6 +169,12 @@ const OWN_SERVERS = {
 };
 
 describe.each(["bun", "deno"] as const)("on %s", (runtime) => {
+  checkEncryption(async (args, env = {}) => {
+    const child = new Child([...programs[runtime], ...args], { cwd: consumer.folder, env, onEnd: onTestFinished });
+    expect(await child.exited, child.stderr).toMatchObject({ code: 0 });
+    return child.stdout;
+  });
+
   it("a graceful shutdown finishes a running request, and ends an event stream", async () => {
     const outcome = JSON.parse(await output(runtime, "shutdown.mts"));
     expect(outcome).toMatchObject({ bytes: 10_000_000, cutRequests: 0, cutStreams: 1, isListening: false });

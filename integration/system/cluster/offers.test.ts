@@ -23,13 +23,13 @@ describe("an unknown peer with a valid offer", () => {
     await expectUnaffected(pair);
   });
 
-  it.each(["1.13.1", "1.14.0"])(
+  it.each(["1.14.1", "1.15.0"])(
     "of the newer version %s is accepted with the version of this node",
     async (protocol) => {
       const node = await startNode();
       const peer = await WirePeer.connect(node);
 
-      expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.13.0" });
+      expect(await peer.offer({}, { protocol })).toMatchObject({ rollcall: "accept", protocol: "1.14.0" });
     },
   );
 

@@ -65,6 +65,24 @@ function setUp(seed = 1) {
 }
 
 describe("a backend with a store and no secret", () => {
+  it.each(["UNAUTHENTICATED", "WRONG_TARGET"])(
+    "survives an unsealed refusal %s that names a removed node",
+    async (code) => {
+      const { clock, up, world } = setUp();
+      const [first, second] = [await up(), await up()];
+      await clock.settle(second.shutdown());
+      await clock.advance(5_000);
+      const { host, id, port, system } = second.cluster.self;
+      const by = { nodeId: id, lowest: { system, host, port, id }, members: 1 };
+      const refusal = Buffer.from(JSON.stringify({ rollcall: "reject", code, reason: "none", by }));
+      await world.network
+        .transport("10.9.9.9")
+        .listen({ host: "10.9.9.9", port }, (liar) => liar.handle({ onFrame: () => liar.send(refusal), onClose() {} }));
+      await expect(clock.settle(first.cluster.join(`10.9.9.9:${port}`, { maxAttempts: 1 }))).rejects.toThrow(code);
+      expect(isUp(first)).toBe(true);
+    },
+  );
+
   it("admits the nodes of its database and no other process, and shows its secret nowhere", async () => {
     const { admits, secret, up, values, warnings } = setUp();
     const [first, second] = [await up(), await up()];

@@ -1,4 +1,4 @@
-import type { Connection, ConnectionHandler } from "@rollcall/cluster";
+import { ClusterError, type Connection, type ConnectionHandler } from "@rollcall/cluster";
 import type { Clock, Random, Timer } from "@rollcall/core";
 import type { Attachment } from "./attachment.js";
 import type { FrameTrace } from "./frame-trace.js";
@@ -29,9 +29,17 @@ export interface ConnectionContext {
   forget(connection: SimulatedConnection): void;
 }
 
-/** A frame in transit, or the end of the connection: an error if it broke, undefined if it was closed. */
+/** One of the two messages of a TLS handshake that cost time. A host's name stands for the fingerprint of its certificate. */
+type TlsMessage = { readonly tls: "hello" } | { readonly tls: "certificate"; readonly fingerprint: string };
+
+/** What a side waits for while TLS begins. */
+type AwaitedTls =
+  | { readonly tls: "hello" }
+  | { readonly tls: "certificate"; readonly fingerprint: string; readonly onEncrypted: () => void };
+
+/** A frame or a message of TLS in transit, or the end of the connection: an error if it broke, undefined if it was closed. */
 interface Parcel {
-  readonly content: Uint8Array | Error | undefined;
+  readonly content: Uint8Array | TlsMessage | Error | undefined;
   /** The time of arrival, if nothing delays it. */
   readonly at: number;
   next: Parcel | undefined;
@@ -55,6 +63,9 @@ export class SimulatedConnection implements Connection {
   readonly to: string;
   /** Received bytes that the other side knows of. They are not counted while the way back is cut. */
   received = 0;
+  /** Nothing is really encrypted: a trace still has the frames. */
+  isEncrypted = false;
+  #awaited: AwaitedTls | undefined;
   readonly #context: ConnectionContext;
   #peer!: SimulatedConnection;
   #handler: ConnectionHandler | undefined;
@@ -99,7 +110,23 @@ export class SimulatedConnection implements Connection {
   }
 
   get isClosed(): boolean {
-    return !this.#open || this.attachment.state !== "alive";
+    return !this.#open || this.attachment.state !== "alive" || this.#awaited !== undefined;
+  }
+
+  /** Takes a round trip, as TLS 1.3 does. */
+  get encryption(): Connection["encryption"] {
+    if (this.isEncrypted) return undefined;
+    return {
+      fingerprint: () => this.from,
+      respond: () => {
+        this.#awaited = { tls: "hello" };
+      },
+      dial: (fingerprint, onEncrypted) => {
+        if (this.isClosed) return;
+        this.#awaited = { tls: "certificate", fingerprint, onEncrypted };
+        this.#dispatch({ tls: "hello" });
+      },
+    };
   }
 
   send(frame: Uint8Array): boolean {
@@ -195,15 +222,19 @@ export class SimulatedConnection implements Connection {
 
   #deliver(content: Parcel["content"]): void {
     const peer = this.#peer;
-    if (content instanceof Uint8Array) {
-      this.#unsentBytes -= content.length;
-      if (peer.#open && peer.attachment.state === "alive") peer.#receive(content);
-      // The receiving process has ended, and the sender does not know it yet.
-      else if (this.#open && peer.#first === undefined) peer.#dispatch(new Error("connection reset"));
+    if (content === undefined || content instanceof Error) {
+      if (peer.#open) peer.#ended(content);
+      if (content === undefined) this.#notifyClosed(undefined);
       return;
     }
-    if (peer.#open) peer.#ended(content);
-    if (content === undefined) this.#notifyClosed(undefined);
+    if (content instanceof Uint8Array) this.#unsentBytes -= content.length;
+    if (peer.#open && peer.attachment.state === "alive") {
+      if (content instanceof Uint8Array) peer.#receive(content);
+      else peer.#receiveTls(content);
+    } else if (this.#open && peer.#first === undefined) {
+      // The receiving process has ended, and the sender does not know it yet.
+      peer.#dispatch(new Error("connection reset"));
+    }
   }
 
   /** Schedules the next attempt for the first parcel, or breaks the connection after too many. */
@@ -229,8 +260,22 @@ export class SimulatedConnection implements Connection {
     traffic.bytes += frame.length;
     trace?.add(clock.now(), this.to, this.from, frame);
     if (!this.#currentLink().cut) this.received += frame.length;
-    if (frame.length > this.#limit) this.break();
+    if (frame.length > this.#limit || this.#awaited !== undefined) this.break();
     else this.#handler?.onFrame(frame);
+  }
+
+  #receiveTls(message: TlsMessage): void {
+    const awaited = this.#awaited;
+    if (awaited?.tls !== message.tls) this.break();
+    else if ("fingerprint" in awaited && "fingerprint" in message && awaited.fingerprint !== message.fingerprint) {
+      this.#dispatch(undefined);
+      this.#ended(new ClusterError("TLS_FAILED", `No TLS with ${this.to}: it shows another certificate.`));
+    } else {
+      this.#awaited = undefined;
+      this.isEncrypted = true;
+      if (awaited.tls === "hello") this.#dispatch({ tls: "certificate", fingerprint: this.from });
+      else awaited.onEncrypted();
+    }
   }
 
   #ended(error: Error | undefined): void {

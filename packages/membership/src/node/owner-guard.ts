@@ -1,6 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import type { Associations } from "../connections/associations.js";
-import { isHangUp, isRefusal, isReplacement } from "../connections/reconnector.js";
+import { isHangUp, isRefusal } from "../connections/dial-failures.js";
+import { isReplacement } from "../connections/reconnector.js";
 import type { FailureDetector } from "../failure/failure-detector.js";
 import type { LoopWatch } from "../failure/loop-watch.js";
 import type { Logger } from "../logging/logger.js";

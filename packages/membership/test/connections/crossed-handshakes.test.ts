@@ -1,11 +1,25 @@
 import { describe, expect, it } from "vitest";
 import { forEachSeed } from "../support/seeds.js";
-import { BOTH_ASSOCIATED, count, EIGHT_WORDS, heardFrom, NOTHING_LEFT, Talkers } from "../support/talkers.js";
+import {
+  BOTH_ASSOCIATED,
+  count,
+  EIGHT_WORDS,
+  heardFrom,
+  NOTHING_LEFT,
+  Talkers,
+  withSecret,
+} from "../support/talkers.js";
 
-describe("two nodes that dial each other at the same time", () => {
+describe.each([false, true])("two nodes that dial each other at the same time (with a secret: %s)", (hasSecret) => {
+  function talkersFor(seed: number, latencyMs: [number, number]): Talkers {
+    const talkers = new Talkers(seed, latencyMs);
+    if (hasSecret) talkers.authentication = withSecret(undefined, seed);
+    return talkers;
+  }
+
   it("two crossed dials end with one connection and ordered frames, for up to 200 seeds and any latency", async () => {
     await forEachSeed(200, async (seed) => {
-      const talkers = new Talkers(seed, [0.1, 50]);
+      const talkers = talkersFor(seed, [0.1, 50]);
       const [a, b] = await talkers.pair();
       expect(await talkers.cross(a, b, 25, 2_000)).toMatchObject(BOTH_ASSOCIATED);
       expect(talkers.network.connections).toBe(1);
@@ -16,7 +30,7 @@ describe("two nodes that dial each other at the same time", () => {
 
   it("repeatedly crossed dials end with one connection and no duplicate frames, for up to 200 seeds", async () => {
     await forEachSeed(200, async (seed) => {
-      const talkers = new Talkers(seed, [0.1, 20]);
+      const talkers = talkersFor(seed, [0.1, 20]);
       const { clock, network, random } = talkers;
       const [a, b] = await talkers.pair();
       const dials: Promise<unknown>[] = [];
@@ -40,7 +54,7 @@ describe("two nodes that dial each other at the same time", () => {
 
   it("crossed dials over breaking connections end with one connection and ordered frames, for up to 200 seeds", async () => {
     await forEachSeed(200, async (seed) => {
-      const talkers = new Talkers(seed, [0.1, 20]);
+      const talkers = talkersFor(seed, [0.1, 20]);
       const { clock, network, random } = talkers;
       const [a, b] = await talkers.pair();
       for (const [from, to] of [
@@ -62,17 +76,17 @@ describe("two nodes that dial each other at the same time", () => {
       expect(await talkers.end(a, b)).toEqual(NOTHING_LEFT);
     });
   });
-});
 
-it("two nodes with slow admission hooks that dial each other end with one connection, for up to 200 seeds", async () => {
-  await forEachSeed(200, async (seed) => {
-    const talkers = new Talkers(seed, [0.1, 50]);
-    const { clock, random } = talkers;
-    talkers.admission = () => new Promise((resolve) => clock.schedule(random() * 200, () => resolve(true)));
-    const [a, b] = await talkers.pair();
-    expect(await talkers.cross(a, b, 60, 3_000)).toMatchObject(BOTH_ASSOCIATED);
-    expect(talkers.network.connections).toBe(1);
-    expect([heardFrom(a, b), heardFrom(b, a)]).toEqual([EIGHT_WORDS, EIGHT_WORDS]);
-    expect(await talkers.end(a, b)).toEqual(NOTHING_LEFT);
+  it("two nodes with slow admission hooks that dial each other end with one connection, for up to 200 seeds", async () => {
+    await forEachSeed(200, async (seed) => {
+      const talkers = talkersFor(seed, [0.1, 50]);
+      const { clock, random } = talkers;
+      talkers.admission = () => new Promise((resolve) => clock.schedule(random() * 200, () => resolve(true)));
+      const [a, b] = await talkers.pair();
+      expect(await talkers.cross(a, b, 60, 3_000)).toMatchObject(BOTH_ASSOCIATED);
+      expect(talkers.network.connections).toBe(1);
+      expect([heardFrom(a, b), heardFrom(b, a)]).toEqual([EIGHT_WORDS, EIGHT_WORDS]);
+      expect(await talkers.end(a, b)).toEqual(NOTHING_LEFT);
+    });
   });
 });

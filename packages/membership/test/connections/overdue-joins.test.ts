@@ -1,10 +1,11 @@
 import { describe, expect, it, vi } from "vitest";
 import type { Connection } from "../../src/transport/transport.js";
-import { NOTHING_LEFT, Talkers } from "../support/talkers.js";
+import { NOTHING_LEFT, Talkers, withSecret } from "../support/talkers.js";
 
 /** A new node, and a contact point whose connections wait in its listen backlog. */
-async function busyContact() {
+async function busyContact(hasSecret: boolean) {
   const talkers = new Talkers();
+  if (hasSecret) talkers.authentication = withSecret();
   const [contact, joiner] = [await talkers.add(1, 0, false), await talkers.add(2)];
   const backlog: Connection[] = [];
   const offers: Uint8Array[] = [];
@@ -28,9 +29,9 @@ async function busyContact() {
   return { talkers, contact, joiner, backlog, join, failTimes, acceptFirst };
 }
 
-describe("a join through a busy contact point", () => {
+describe.each([false, true])("a join through a busy contact point (with a secret: %s)", (hasSecret) => {
   it("adds at most two connections to the backlog, and a retry succeeds with the first one", async () => {
-    const { talkers, backlog, join, failTimes, acceptFirst } = await busyContact();
+    const { talkers, backlog, join, failTimes, acceptFirst } = await busyContact(hasSecret);
     await failTimes(4);
     expect(backlog).toHaveLength(2);
     const retry = join();
@@ -39,13 +40,13 @@ describe("a join through a busy contact point", () => {
   });
 
   it("dials again after ten seconds, because the connections may lead nowhere", async () => {
-    const { backlog, failTimes } = await busyContact();
+    const { backlog, failTimes } = await busyContact(hasSecret);
     await failTimes(5);
     expect(backlog).toHaveLength(3);
   });
 
   it("does not happen after the node has given it up", async () => {
-    const { talkers, contact, joiner, failTimes, acceptFirst } = await busyContact();
+    const { talkers, contact, joiner, failTimes, acceptFirst } = await busyContact(hasSecret);
     await failTimes(1);
     acceptFirst();
     await talkers.clock.advance(100);
@@ -53,7 +54,7 @@ describe("a join through a busy contact point", () => {
   });
 
   it("leaves no connection and no timer when the node stops", async () => {
-    const { talkers, contact, joiner, failTimes } = await busyContact();
+    const { talkers, contact, joiner, failTimes } = await busyContact(hasSecret);
     await failTimes(2);
     expect(await talkers.end(contact, joiner)).toEqual(NOTHING_LEFT);
   });

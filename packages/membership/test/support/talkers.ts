@@ -4,10 +4,11 @@ import type { AssociationsContext } from "../../src/connections/associations-con
 import type { Reject } from "../../src/connections/handshake/handshake-message.js";
 import { type Authentication, noAuthentication } from "../../src/connections/handshake/handshake-session.js";
 import type { AdmissionView } from "../../src/connections/handshake/offer-checks.js";
+import { type KnownSecret, secretAuthentication } from "../../src/connections/handshake/secret-session.js";
 import { type Logger, quietLogger } from "../../src/logging/logger.js";
 import type { UniqueNode } from "../../src/members/node.js";
 import type { AdmissionHook } from "../../src/settings/membership-settings.js";
-import type { Transport } from "../../src/transport/transport.js";
+import type { Connection, Transport } from "../../src/transport/transport.js";
 import { node } from "./nodes.js";
 
 type AssociationsOptions = AssociationsContext["options"];
@@ -41,6 +42,79 @@ export interface Talker {
   say(to: Talker, ...texts: string[]): void;
 }
 
+type Parts = Pick<AssociationsContext, "admission" | "authentication" | "clock" | "logger" | "random" | "transport">;
+
+/** A talker on any transport. It does not listen yet. */
+export function createTalker(self: UniqueNode, parts: Parts, options: Partial<AssociationsOptions> = {}): Talker {
+  const talker: Talker = {
+    self,
+    heard: [],
+    rejections: [],
+    refusedBy: [],
+    lost: [],
+    isWanted: () => true,
+    view: {
+      self,
+      member: (id) =>
+        id === self.id ? { node: self, status: "up", reachability: "reachable", upNumber: 1 } : undefined,
+      isTombstoned: () => false,
+      hasRoom: (id) => talker.associations.hasRoom(id),
+      side: () => ({ lowest: self, members: 1 }),
+    },
+    associations: new Associations({
+      ...parts,
+      options: { ...OPTIONS, ...options },
+      view: {
+        self,
+        member: (id) => talker.view.member(id),
+        isTombstoned: (id) => talker.view.isTombstoned(id),
+        hasRoom: (id) => talker.view.hasRoom(id),
+        side: () => talker.view.side(),
+      },
+      metadata: undefined,
+      isWanted: (id) => talker.isWanted(id),
+      onAssociated: () => {},
+      onUnreached: () => {},
+      onDissociated: (peer) => talker.lost.push(peer.host),
+      onReplaced: () => {},
+      onFrame: (peer, frame) => talker.heard.push({ from: peer.host, text: Buffer.from(frame).toString() }),
+      onRefused: ({ rejection, refusedBy }) => {
+        talker.rejections.push(rejection);
+        talker.refusedBy.push(refusedBy);
+      },
+    }),
+    say(to, ...texts) {
+      for (const text of texts) talker.associations.send(to.self, Buffer.from(text));
+    },
+  };
+  return talker;
+}
+
+/** A secret with seeded nonces. */
+export function withSecret(secret: KnownSecret = "a secret of the cluster", seed = 1): Authentication {
+  const random = seededRandom(`${seed} nonces`);
+  return secretAuthentication(secret, () => Uint8Array.from({ length: 32 }, () => Math.floor(random() * 256)));
+}
+
+/** For `Talkers.wrap`: replaces some members of each connection. */
+export function changing(change: (connection: Connection, host: string) => Partial<Connection>) {
+  return (transport: Transport, host: string): Transport => {
+    const changed = (connection: Connection): Connection => {
+      const changes = change(connection, host);
+      return new Proxy(connection, {
+        get(target, name) {
+          const value = Reflect.get(name in changes ? changes : target, name);
+          return typeof value === "function" ? value.bind(target) : value;
+        },
+      });
+    };
+    return {
+      listen: (at, onConnection) => transport.listen(at, (connection) => onConnection(changed(connection))),
+      connect: async (to, timeoutMs, signal) => changed(await transport.connect(to, timeoutMs, signal)),
+    };
+  };
+}
+
 /** Talkers on a simulated network. */
 export class Talkers {
   readonly clock = new VirtualClock();
@@ -63,55 +137,15 @@ export class Talkers {
   }
 
   /** Adds a talker, which listens by default. */
-  async add(number: number, incarnation = 0, listens = true): Promise<Talker> {
+  async add(number: number, incarnation = 0, listens = true, own: Partial<AssociationsOptions> = {}): Promise<Talker> {
     const self = node(number, incarnation);
     const transport = this.wrap(this.network.transport(self.host), self.host);
-    const talker: Talker = {
+    const { admission, authentication, clock, logger, random } = this;
+    const talker = createTalker(
       self,
-      heard: [],
-      rejections: [],
-      refusedBy: [],
-      lost: [],
-      isWanted: () => true,
-      view: {
-        self,
-        member: (id) =>
-          id === self.id ? { node: self, status: "up", reachability: "reachable", upNumber: 1 } : undefined,
-        isTombstoned: () => false,
-        hasRoom: (id) => talker.associations.hasRoom(id),
-        side: () => ({ lowest: self, members: 1 }),
-      },
-      associations: new Associations({
-        options: this.#options,
-        view: {
-          self,
-          member: (id) => talker.view.member(id),
-          isTombstoned: (id) => talker.view.isTombstoned(id),
-          hasRoom: (id) => talker.view.hasRoom(id),
-          side: () => talker.view.side(),
-        },
-        authentication: this.authentication,
-        admission: this.admission,
-        metadata: undefined,
-        transport,
-        clock: this.clock,
-        random: this.random,
-        logger: this.logger,
-        isWanted: (id) => talker.isWanted(id),
-        onAssociated: () => {},
-        onUnreached: () => {},
-        onDissociated: (peer) => talker.lost.push(peer.host),
-        onReplaced: () => {},
-        onFrame: (peer, frame) => talker.heard.push({ from: peer.host, text: Buffer.from(frame).toString() }),
-        onRefused: ({ rejection, refusedBy }) => {
-          talker.rejections.push(rejection);
-          talker.refusedBy.push(refusedBy);
-        },
-      }),
-      say(to, ...texts) {
-        for (const text of texts) talker.associations.send(to.self, Buffer.from(text));
-      },
-    };
+      { admission, authentication, clock, logger, random, transport },
+      { ...this.#options, ...own },
+    );
     if (listens) await transport.listen(self, (connection) => talker.associations.acceptor.accept(connection));
     return talker;
   }
