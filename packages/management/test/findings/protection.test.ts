@@ -1,6 +1,7 @@
-import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
+import { CLUSTER_TOKENS, type ClusterSettings, type ClusterSystem, type Transport } from "@rollcall/cluster";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
+import { changing } from "../../../membership/test/support/talkers.js";
 import { findAll } from "../../src/findings/find-all.js";
 import { describeProtection } from "../../src/findings/protection.js";
 import { pictureFrom } from "../support/picture.js";
@@ -19,12 +20,12 @@ async function explain(hasStore: boolean, ...nodes: Partial<ClusterSettings>[]) 
 describe("explain", () => {
   it("says that a backend with a store is closed", async () => {
     expect(await explain(true, {}, {})).toEqual([
-      "Protection: joining takes the secret that is generated in the database; no TLS.",
+      "Protection: joining takes the secret that is generated in the database; traffic is encrypted.",
     ]);
   });
 
   it("reports the open port of another backend, unless the program has asked for it", async () => {
-    const open = "Protection: any process that reaches the port can join; no TLS.";
+    const open = "Protection: any process that reaches the port can join; traffic is not encrypted.";
     expect(await explain(false, {})).toEqual([
       expect.stringMatching(/^warning: Any process that reaches 10.0.0.1:7337/),
       open,
@@ -38,6 +39,29 @@ describe("explain", () => {
       "notice: The generated secret is turned off on 10.0.0.2:7337, by settings.insecure.",
       expect.stringMatching(/^Protection of 10.0.0.1:7337: joining takes/),
       expect.stringMatching(/^Protection of 10.0.0.2:7337: any process/),
+    ]);
+  });
+
+  it("names a peer with a plain connection, and reports it when a deploy should have ended", async () => {
+    await using world = new SimulatedCluster({ backend: true, seed: 1 });
+    const first = await world.start();
+    const plain = changing(() => ({ encryption: undefined }));
+    await world.start({
+      configure(settings) {
+        settings.register = (container) => {
+          const transport = container.resolve<Transport>(CLUSTER_TOKENS.transport);
+          container.registerInstance(CLUSTER_TOKENS.transport, plain(transport, ""));
+        };
+      },
+    });
+    await world.clock.advance(60_000);
+    const picture = pictureFrom(world, first);
+    const after = (uptimeMs: number) =>
+      findAll({ ...picture, reports: picture.reports.map((each) => ({ ...each, uptimeMs })) });
+    expect(describeProtection(picture)[0]).toMatch(/; traffic with 10.0.0.2:7337 is not encrypted.$/);
+    expect(after(3_000_000)).toEqual([]);
+    expect(after(3_600_000)).toMatchObject([
+      { code: "CONNECTION_NOT_ENCRYPTED", what: expect.stringContaining("with 10.0.0.2:7337 is not") },
     ]);
   });
 
