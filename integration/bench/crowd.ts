@@ -1,6 +1,6 @@
 /**
- * Starts many processes at once on few processors, with three listed addresses and the default settings. They have to form
- * one cluster within three times the time of a bare TCP mesh, and to lose no member while one more node joins.
+ * Starts many processes at once on few processors, with three listed addresses and a secret. They have to form
+ * one cluster within three times the time of a bare TLS mesh, and to lose no member while one more node joins.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Kind } from "./formation/candidate.ts";

@@ -1,5 +1,5 @@
 /**
- * Measures how fast processes on loopback form a cluster, against a bare full mesh of TCP connections that this
+ * Measures how fast processes on loopback form a cluster, against a bare full mesh of TLS connections that this
  * benchmark contains, and what a cluster costs at rest.
  */
 import { measureFormation } from "./formation/formation-times.ts";

@@ -2,6 +2,7 @@ import type { Candidate } from "./candidate.ts";
 
 export const FLOOR = "floor";
 export const OURS = "rollcall";
+export const PLAIN = "rollcall without a secret";
 export const ENTITIES = "rollcall entities";
 export const MANY_ACTORS = "rollcall with many actors";
 export const RELEASE = "last release";
@@ -11,6 +12,7 @@ export const OURS_WITH_TLS = "rollcall with mTLS";
 export const CANDIDATES = {
   [FLOOR]: async () => (await import("./candidates/floor.ts")).floor,
   [OURS]: async () => (await import("./candidates/rollcall.ts")).rollcall(),
+  [PLAIN]: async () => (await import("./candidates/rollcall.ts")).rollcall({ hasSecret: false }),
   [ENTITIES]: async () => (await import("./candidates/keys.ts")).byKey,
   [MANY_ACTORS]: async () => (await import("./candidates/keys.ts")).manyActors,
   [RELEASE]: async () => (await import("./candidates/last-release.ts")).candidate,

@@ -1,5 +1,6 @@
 /** `counted-calls.ts KIND CALLS ROUNDS`: one node calls another over TCP, both in this process. It imports only packages. */
 import { loadavg } from "node:os";
+import { SECRET } from "../lib/secret.ts";
 
 const KEYS = 10_000;
 const IN_FLIGHT = 64;
@@ -33,6 +34,7 @@ const discovery = inMemoryDiscovery();
 const start = () =>
   ClusterSystem.start("bench", (settings) => {
     settings.node.port = 0;
+    settings.secret = SECRET;
     settings.discovery = discovery;
     // The process runs many times slower while its instructions are counted.
     settings.downing = noDowning();

@@ -2,7 +2,7 @@ import { which } from "../../harness/servers/run.ts";
 import { pin } from "../lib/pin.ts";
 import { inTurns } from "../lib/rounds.ts";
 import { verdicts } from "../lib/verdicts.ts";
-import { ENTITIES, FLOOR, OURS, RELEASE } from "./candidates.ts";
+import { ENTITIES, FLOOR, OURS, PLAIN, RELEASE } from "./candidates.ts";
 import type { Pairs } from "./pair.ts";
 
 /**
@@ -28,8 +28,12 @@ export async function measureOnOneCore(pairs: Pairs, rounds: number, ms: number,
   });
   verdicts.atMost(`${OURS}, one at a time`, latency(OURS), 1.15 / slack, " × the floor");
   if (RELEASE in pairs) {
+    // The last release has a secret too, but does not encrypt.
+    const unit = ` × the ${RELEASE}`;
+    verdicts.atMost(`${OURS}, one at a time`, times.ratio(OURS, RELEASE, "medianUs"), 1.4 / slack, unit);
+    verdicts.atMost(`${OURS}, processor time`, cost(OURS, RELEASE), 1.2 / slack, unit);
     // Two processes of the same code differ by up to a tenth.
-    verdicts.atMost(`${OURS}, processor time`, cost(OURS, RELEASE), 1.1 / slack, ` × the ${RELEASE}`);
+    if (PLAIN in pairs) verdicts.atMost(`${PLAIN}, processor time`, cost(PLAIN, RELEASE), 1.1 / slack, unit);
   }
   if (ENTITIES in pairs) verdicts.report(`${ENTITIES}, processor time`, cost(ENTITIES, OURS), ` × ${OURS}`);
 }

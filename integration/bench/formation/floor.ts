@@ -1,9 +1,10 @@
 /**
- * The least work that forms a cluster: each node knows all addresses, dials the nodes before it, and sends its name.
- * There is no discovery, handshake or membership. On request it also pings the others in turn and answers pings,
+ * The least work that forms a cluster: each node knows all addresses, dials the nodes before it with TLS, and sends its name.
+ * There is no discovery, authentication or membership. On request it also pings the others in turn and answers pings,
  * which is the least cost of failure detection.
  */
-import { connect, createServer, type Socket } from "node:net";
+import type { Socket } from "node:net";
+import { connectTls, createTlsServer } from "../lib/tls-sockets.ts";
 import type { BenchNode, Setup } from "./candidate.ts";
 
 const RETRY_MS = 2;
@@ -40,11 +41,11 @@ export const node: BenchNode = {
       socket.on("error", () => {});
     };
     const dial = (port: number) => {
-      const socket = connect(port, "127.0.0.1");
+      const socket = connectTls(port);
       socket.once("error", () => setTimeout(() => dial(port), RETRY_MS));
-      socket.once("connect", () => greet(socket));
+      socket.once("secureConnect", () => greet(socket));
     };
-    await new Promise<void>((resolve) => createServer(greet).listen(ports[index], "127.0.0.1", resolve));
+    await new Promise<void>((resolve) => createTlsServer(greet).listen(ports[index], "127.0.0.1", resolve));
     for (const port of ports.slice(0, index)) dial(port);
     if (pingMs === undefined) return;
     let next = index;

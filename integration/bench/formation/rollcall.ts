@@ -1,5 +1,6 @@
 import { ClusterSystem } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
+import { SECRET } from "../lib/secret.ts";
 import type { BenchNode, Setup } from "./candidate.ts";
 
 const FRAME_HEADER_BYTES = 4;
@@ -21,6 +22,7 @@ export const node: BenchNode = {
   async start({ ports, index, contacts = 1 }: Setup) {
     system = await ClusterSystem.start("bench", (settings) => {
       settings.node.port = ports[index] as number;
+      settings.secret = SECRET;
       settings.discovery = staticDiscovery(ports.slice(0, contacts).map((port) => ({ host: "127.0.0.1", port })));
     });
     void watch(system);

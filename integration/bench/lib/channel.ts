@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { Packr, Unpackr } from "msgpackr";
+import { connectTls, createTlsServer } from "./tls-sockets.ts";
 
 /** msgpackr reuses one buffer, so its output has to be copied at once. */
 const REUSE_AND_RESET = 512 | 1024;
@@ -10,18 +11,18 @@ type OnMessage<In, Out> = (message: In, channel: Channel<In, Out>) => void;
 
 /** Accepts channels until the process ends. @returns the port for {@link openChannel} */
 export async function serveChannels<In, Out>(onMessage: OnMessage<In, Out>): Promise<string> {
-  const server = createServer((socket) => new Channel(socket, onMessage));
+  const server = createTlsServer((socket) => new Channel(socket, onMessage));
   await once(server.listen(0, "127.0.0.1"), "listening");
   return String((server.address() as AddressInfo).port);
 }
 
 export async function openChannel<In, Out>(port: string, onMessage: OnMessage<In, Out>): Promise<Channel<In, Out>> {
-  const socket = connect(Number(port), "127.0.0.1");
-  await once(socket, "connect");
+  const socket = connectTls(Number(port));
+  await once(socket, "secureConnect");
   return new Channel(socket, onMessage);
 }
 
-/** The transport of the floors: msgpackr, frames with a length, and one write per turn of the event loop. */
+/** The transport of the floors: TLS, msgpackr, frames with a length, and one write per turn of the event loop. */
 class Channel<In, Out> {
   readonly #socket: Socket;
   readonly #packr = new Packr({ sequential: true });

@@ -1,13 +1,15 @@
 import { type ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { staticDiscovery } from "@rollcall/static";
+import { SECRET } from "./secret.ts";
 
-/** Starts a node on a free port, with default settings. @param contacts addresses of nodes to join */
+/** Starts a node on a free port, with a secret and otherwise default settings. @param contacts addresses of nodes to join */
 export function startNode(
   contacts: readonly string[] = [],
   configure?: (settings: ClusterSettings) => void,
 ): Promise<ClusterSystem> {
   return ClusterSystem.start("bench", (settings) => {
     settings.node.port = 0;
+    settings.secret = SECRET;
     if (contacts.length > 0) settings.discovery = staticDiscovery(contacts);
     configure?.(settings);
   });

@@ -9,6 +9,7 @@ import { inMemoryDiscovery } from "@rollcall/core";
 import { rollcallAdapter } from "@rollcall/socket.io";
 import { createAdapter } from "@socket.io/redis-adapter";
 import { Server } from "socket.io";
+import { SECRET } from "../lib/secret.ts";
 
 const http = createServer();
 // Without pings, clients can count bytes instead of messages.
@@ -28,6 +29,7 @@ export async function awaitServers(count: number): Promise<void> {
 export async function useRollcall(contact: string | undefined): Promise<string> {
   const system = await ClusterSystem.start("chat", (settings) => {
     settings.node.port = 0;
+    settings.secret = SECRET;
     settings.discovery = inMemoryDiscovery(contact === undefined ? [] : [contact]);
     settings.announce = false;
   });

@@ -6,6 +6,7 @@ import type * as Actors from "@rollcall/cluster/actors";
 import type * as Entities from "@rollcall/entities";
 import type * as Postgres from "@rollcall/postgres";
 import pg from "pg";
+import { SECRET } from "../lib/secret.ts";
 import { type Call, type Document, documentOf, fill } from "./workload.ts";
 
 /** `ROLLCALL_PACKAGES` is the folder of a release to measure instead of today's packages. */
@@ -42,6 +43,7 @@ class InField extends DistributedActor.with("write", "read") {
 export function startNode(): Promise<Cluster.ClusterSystem> {
   return ClusterSystem.start("bench", (settings) => {
     settings.node.port = 0;
+    settings.secret = SECRET;
     settings.leadership.minimumMembers = 1;
   });
 }

@@ -1,5 +1,5 @@
 /**
- * The least work that a call can do: TCP, msgpackr with its fastest settings, length-prefixed frames, one write per
+ * The least work that a call can do: TLS, msgpackr with its fastest settings, length-prefixed frames, one write per
  * turn of the event loop, and a table of pending calls. It has no names, errors or time-outs, and checks no input.
  */
 import { openChannel, serveChannels } from "../../lib/channel.ts";

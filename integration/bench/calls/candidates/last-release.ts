@@ -4,6 +4,7 @@ import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
 import { LAST_RELEASE } from "../../../released/releases.ts";
 import { findRelease } from "../../../released/support/released-packages.ts";
+import { SECRET } from "../../lib/secret.ts";
 import type { Candidate, Order } from "../candidate.ts";
 
 const release = await findRelease(LAST_RELEASE);
@@ -20,6 +21,7 @@ class Desk extends DistributedActor.with("place") {
 const start = () =>
   ClusterSystem.start("bench", (settings) => {
     settings.node.port = 0;
+    settings.secret = SECRET;
   });
 
 /** The same calls as Rollcall's, with the packages of the last release. */

@@ -17,6 +17,8 @@ interface Given {
 }
 
 interface Variant {
+  /** Default `true`. */
+  readonly hasSecret?: boolean;
   readonly issueTls?: () => Promise<TlsSettings>;
   readonly interceptors?: readonly CallInterceptor[];
   /** Adds something to each node. */
@@ -24,9 +26,10 @@ interface Variant {
 }
 
 /** One node calls an actor of the other, with default settings except for those of the variant. */
-export function rollcall({ issueTls, interceptors = [], equip }: Variant = {}): Candidate {
+export function rollcall({ hasSecret = true, issueTls, interceptors = [], equip }: Variant = {}): Candidate {
   const start = async (contacts: readonly string[], tls: TlsSettings | undefined) => {
     const system = await startNode(contacts, (settings) => {
+      if (!hasSecret) settings.secret = undefined;
       settings.tls = tls;
       settings.actors.interceptors = interceptors;
     });

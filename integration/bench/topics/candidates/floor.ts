@@ -1,8 +1,9 @@
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
+import { connectTls, createTlsServer } from "../../lib/tls-sockets.ts";
 import type { Candidate, Message } from "../candidate.ts";
 
-/** Lines of JSON on a socket to each subscriber, which counts them back. */
+/** Lines of JSON on a TLS socket to each subscriber, which counts them back. */
 export const candidate: Candidate = {
   async connect(address) {
     /** The number of messages that each subscriber has received. */
@@ -10,7 +11,7 @@ export const candidate: Candidate = {
     const flushes: { readonly upTo: number; readonly resolve: () => void }[] = [];
     let waiting: string[] = [];
     let sent = 0;
-    const server = createServer({ noDelay: true }, (socket) => {
+    const server = createTlsServer((socket) => {
       counts.set(socket, 0);
       socket.on("error", () => {});
       socket.on("data", (chunk: Buffer) => {
@@ -37,7 +38,7 @@ export const candidate: Candidate = {
 };
 
 async function subscribe(port: number, onMessage: (message: Message) => unknown): Promise<void> {
-  const socket = connect({ host: "127.0.0.1", port, noDelay: true }).on("error", () => {});
+  const socket = connectTls(port).on("error", () => {});
   await once(socket, "data");
   let rest = "";
   let count = 0;
