@@ -95,7 +95,6 @@ export class SimulatedNetwork implements DialContext {
     else attachments.add(attachment);
     if (this.#dark.delete(host)) this.#resume();
     return {
-      prepareEncryption() {},
       listen: (at, onConnection) => this.#listen(attachment, at, onConnection),
       connect: (to, timeoutMs, signal) => {
         this.dials.set(host, (this.dials.get(host) ?? 0) + 1);

@@ -61,7 +61,7 @@ describe("explain", () => {
     expect(describeProtection(picture)[0]).toMatch(/; traffic with 10.0.0.2:7337 is not encrypted.$/);
     expect(after(3_000_000)).toEqual([]);
     expect(after(3_600_000)).toMatchObject([
-      { code: "CONNECTION_NOT_ENCRYPTED", what: expect.stringContaining("with 10.0.0.2:7337 is not") },
+      { code: "CONNECTION_NOT_ENCRYPTED", what: expect.stringContaining("10.0.0.2:7337 is not encrypted") },
     ]);
   });
 

@@ -12,9 +12,9 @@ export const HUNG_UP = new WeakSet<Error>();
  */
 export const AFTER_ACCEPT = new WeakSet<Error>();
 
-/** Whether the peer has accepted an offer, and the TLS handshake that follows with a secret has failed. */
+/** Whether the peer has accepted an offer, and the TLS handshake that follows with a secret has failed or timed out. */
 export function isEncryptionFailure(failure: unknown): boolean {
-  return isClusterError(failure) && failure.code === "TLS_FAILED" && AFTER_ACCEPT.has(failure);
+  return isClusterError(failure) && /^TLS_|_TIMED_OUT$/.test(failure.code) && AFTER_ACCEPT.has(failure);
 }
 
 /**

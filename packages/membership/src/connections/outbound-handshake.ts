@@ -1,5 +1,5 @@
 import type { Endpoint } from "@rollcall/core";
-import { ClusterError, isClusterError } from "../cluster-error.js";
+import { ClusterError, isClusterError, PACKET_SIZE_HINT } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
 import type { Connection } from "../transport/transport.js";
 import { limitWait } from "../waits.js";
@@ -85,18 +85,25 @@ export class OutboundHandshake {
   }
 
   run(): Promise<DialResult> {
-    const { clock, options } = this.#context;
     const { connection, signal } = this.#attempt;
-    const abort = () => this.#giveUp(signal.reason);
     connection.limitFrames(MAX_HANDSHAKE_FRAME_BYTES);
-    this.#release = limitWait(clock, options.handshakeTimeoutMs, () => this.#timeOut(), signal, abort);
+    this.#limit();
     // The signal may have aborted after the connection was opened.
-    if (signal.aborted) abort();
+    if (signal.aborted) this.#giveUp(signal.reason);
     else {
       connection.handle({ onFrame: (frame) => this.#onFrame(frame), onClose: (cause) => this.#onClose(cause) });
       this.#offer();
     }
     return this.#result.promise;
+  }
+
+  /** Starts the time limit, or starts it again. */
+  #limit(): void {
+    const { clock, options } = this.#context;
+    const { signal } = this.#attempt;
+    const abort = () => this.#giveUp(signal.reason);
+    this.#release?.();
+    this.#release = limitWait(clock, options.handshakeTimeoutMs, () => this.#timeOut(), signal, abort);
   }
 
   /** An unsealed fingerprint would prove nothing, so only a sealed offer asks for one. */
@@ -156,8 +163,11 @@ export class OutboundHandshake {
     else {
       // TLS is not worth its time for a connection that would be dropped. The close tells the peer as much.
       const verdict = check() === undefined ? this.#attempt.decide(accept) : "use";
-      if (verdict === "use") encryption.dial(fingerprint, () => this.#admit(accept, check));
-      else this.#finish(() => this.#follow(accept, verdict));
+      if (verdict === "use") {
+        // TLS needs further turns of both event loops, so a busy node could never finish it within the first limit.
+        if (this.#overdue === undefined) this.#limit();
+        encryption.dial(fingerprint, () => this.#admit(accept, check));
+      } else this.#finish(() => this.#follow(accept, verdict));
     }
   }
 
@@ -243,7 +253,10 @@ export class OutboundHandshake {
 
   #timeOut(): void {
     const { overdue, targetId, to } = this.#attempt;
-    const error = handshakeTimedOut(this.#connection.remote);
+    const { remote } = this.#connection;
+    const what = `${remote} has accepted this node, but did not finish TLS. ${PACKET_SIZE_HINT}.`;
+    const error =
+      this.#step === "encrypting" ? new ClusterError("HANDSHAKE_TIMED_OUT", what) : handshakeTimedOut(remote);
     const waitsForPeer = this.#step === "offered" || this.#step === "encrypting";
     if (targetId === undefined && waitsForPeer) {
       this.#overdue = overdue.add(to, () => this.#giveUp(error));

@@ -17,7 +17,7 @@ export interface MembershipSettings {
   association: {
     /** Time limit for opening a connection. Raise it for links between continents. Default 500. */
     connectTimeoutMs: number;
-    /** Time limit for the handshake on an open connection. Default 2,000. */
+    /** Time limit for the handshake on an open connection, and again for the TLS that follows with a secret. Default 2,000. */
     handshakeTimeoutMs: number;
     /** Time limit for `admission`; then the node is refused. Must be below `handshakeTimeoutMs`. Default 1,000. */
     admissionTimeoutMs: number;

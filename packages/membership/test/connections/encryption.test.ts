@@ -34,11 +34,19 @@ describe("two nodes", () => {
   });
 });
 
+it("two slow nodes that would finish a plain handshake in time also finish TLS", async () => {
+  const talkers = secretTalkers(1, [480, 480], { connectTimeoutMs: 5_000 });
+  const [a, b] = await talkers.pair();
+  a.say(b, "hello");
+  await talkers.clock.advance(4_000);
+  expect(heardFrom(b, a)).toEqual(["hello"]);
+});
+
 describe("the decision of the dialling node", () => {
   it("is never sent outside TLS, whatever the verdict, and also after a refusal or a timeout", async () => {
     const outcomes = new Set<string>();
     await forEachSeed(100, async (seed) => {
-      const talkers = secretTalkers(seed, [0.1, seed % 4 === 0 ? 900 : 50], { connectTimeoutMs: 5_000 });
+      const talkers = secretTalkers(seed, [0.1, seed % 2 === 0 ? 1_500 : 50], { connectTimeoutMs: 5_000 });
       const { clock, random } = talkers;
       const plain: number[] = [];
       talkers.wrap = changing((connection) => {
@@ -57,10 +65,10 @@ describe("the decision of the dialling node", () => {
         const run = () => from.associations.dial(to.self, to.self.id).catch(({ code }) => ({ kind: code }));
         clock.schedule(random() * 300, () => void run().then(({ kind }) => outcomes.add(kind)));
       }
-      await clock.advance(10_000);
+      await clock.advance(20_000);
       expect(plain).toEqual([]);
     });
-    expect([...outcomes]).toEqual(expect.arrayContaining(["associated", "rejected"]));
+    expect([...outcomes]).toEqual(expect.arrayContaining(["associated", "rejected", "HANDSHAKE_TIMED_OUT"]));
   });
 
   it("is not sent if the connection has not changed to TLS", async () => {
@@ -107,13 +115,15 @@ describe("a join whose TLS handshake is overdue", () => {
 });
 
 describe("a proxy that shows another certificate", () => {
-  async function warningsAfter(failures: number): Promise<string[]> {
+  async function warningsAfter(failures: number, isSwallowed = false): Promise<string[]> {
     const talkers = secretTalkers();
     const peers = [await talkers.add(2), await talkers.add(3)];
     const warnings: string[] = [];
     let left = failures;
     talkers.logger = { ...quietLogger, warn: ({ err }, message) => void warnings.push(`${message} ${err}`) };
-    talkers.wrap = withSteps((real) => ({ dial: (named, then) => real.dial(left-- > 0 ? "another" : named, then) }));
+    talkers.wrap = withSteps((real) => ({
+      dial: (named, then) => isSwallowed || real.dial(left-- > 0 ? "another" : named, then),
+    }));
     const member = await talkers.add(1);
     for (const { self } of peers) member.associations.reach(self);
     await talkers.clock.advance(50_000);
@@ -124,6 +134,12 @@ describe("a proxy that shows another certificate", () => {
 
   it("to two members causes one warning, which names the cause", async () => {
     expect(await warningsAfter(Infinity)).toEqual([expect.stringMatching(/keeps failing.*another certificate/)]);
+  });
+
+  it("or that drops the messages of TLS causes one warning", async () => {
+    expect(await warningsAfter(Infinity, true)).toEqual([
+      expect.stringMatching(/keeps failing.*(did not finish|during) TLS/),
+    ]);
   });
 
   it("once for each member causes no warning", async () => {
