@@ -120,9 +120,12 @@ describe("a proxy that shows another certificate", () => {
     const peers = [await talkers.add(2), await talkers.add(3)];
     const warnings: string[] = [];
     let left = failures;
-    talkers.logger = { ...quietLogger, warn: ({ err }, message) => void warnings.push(`${message} ${err}`) };
+    talkers.logger = {
+      ...quietLogger,
+      warn: (details, message) => void warnings.push(`${message} ${Object(details).err}`),
+    };
     talkers.wrap = withSteps((real) => ({
-      dial: (named, then) => isSwallowed || real.dial(left-- > 0 ? "another" : named, then),
+      dial: (named, then) => void (isSwallowed || real.dial(left-- > 0 ? "another" : named, then)),
     }));
     const member = await talkers.add(1);
     for (const { self } of peers) member.associations.reach(self);
