@@ -72,6 +72,23 @@ it.for([
   expect(await attemptsOf(instances, fail)).toBe(attempts);
 });
 
+it.for([
+  ["connect", {}, 2],
+  ["secureConnect", {}, 2],
+  ["response", {}, 1],
+  ["connect", { redirectUrls: ["http://192.0.2.1/"] }, 1],
+  ["connect", { retryCount: 1 }, 1],
+] as const)(
+  "a call that got times out in the phase %s, after %j, is made %i times",
+  async ([event, request, attempts]) => {
+    const fail = ({ address }: Target) => {
+      const details = { code: "ETIMEDOUT", event, request, options: { url: new URL(`http://${address}/`) } };
+      return Promise.reject(Object.assign(new Error(`Timeout awaiting '${event}'`), details));
+    };
+    expect(await attemptsOf(["192.0.2.1:1", "192.0.2.1:2"], fail)).toBe(attempts);
+  },
+);
+
 it.for([0, 1])("the only instance that can be reached gets all attempts, beside %i others", async (others) => {
   let requests = 0;
   const ports = [await listen((_, response) => void response.writeHead(++requests < 3 ? 503 : 200).end())];

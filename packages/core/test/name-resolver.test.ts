@@ -1,7 +1,7 @@
 import { sleep } from "@rollcall/core";
-import { NameResolver } from "@rollcall/core/internal";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
+import { NameResolver } from "../src/address/name-resolver.js";
 
 /** glibc asks the second name server after 5 s (`RES_TIMEOUT`, resolv.conf(5)). */
 function resolver() {

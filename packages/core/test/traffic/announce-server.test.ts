@@ -1,0 +1,199 @@
+import { once } from "node:events";
+import { Agent, createServer, get, type IncomingMessage, type RequestListener, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { VirtualClock } from "@rollcall/testkit";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { thisMachine } from "../../src/address/machine.js";
+import { DiscoveryError, defineDiscovery, inMemoryDiscovery, merge, type ServiceInstance } from "../../src/index.js";
+import { type AnnounceServerOptions, announceServer } from "../../src/traffic/index.js";
+
+async function listening(handle: RequestListener = (_, response) => response.end()): Promise<Server> {
+  const server = createServer(handle).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close().closeAllConnections());
+  await once(server, "listening");
+  return server;
+}
+
+const portOf = (server: Server) => (server.address() as AddressInfo).port;
+
+async function request(port: number): Promise<IncomingMessage> {
+  const agent = new Agent({ keepAlive: true });
+  onTestFinished(() => agent.destroy());
+  const [response] = await once(get({ host: "127.0.0.1", port, agent }), "response");
+  return response.resume();
+}
+
+/** A registry whose registrations fail with `outage` while that is set. */
+function registry(hints = {}) {
+  const clock = new VirtualClock();
+  const state = { outage: undefined as DiscoveryError | undefined, listed: undefined as ServiceInstance | undefined };
+  const write = async (self: ServiceInstance | undefined) => {
+    if (state.outage) throw state.outage;
+    state.listed = self;
+  };
+  const registration = { renewMs: 5_000, register: write, update: write, unregister: () => write(undefined) };
+  const discovery = defineDiscovery({
+    name: "acme",
+    clock,
+    lookup: async () => [],
+    addressHints: () => hints,
+    registration,
+  });
+  const report = vi.fn();
+  const announce = (server: Server, options: AnnounceServerOptions = {}) =>
+    announceServer(server, discovery, { clock, report, ...options });
+  return Object.assign(state, { announce, clock, discovery, report });
+}
+
+describe("the address of a server", () => {
+  /** Only says that it listens on all addresses, so that the test opens no port beyond loopback. */
+  async function onAllAddresses(): Promise<Server> {
+    const server = await listening();
+    vi.spyOn(server, "address").mockReturnValue({ address: "::", family: "IPv6", port: 8080 });
+    onTestFinished(() => void vi.restoreAllMocks());
+    return server;
+  }
+
+  it("is the one on which it listens, also if its listen has not finished yet", async () => {
+    const server = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    const { instance } = await registry().announce(server);
+    expect(instance).toEqual({ host: "127.0.0.1", port: portOf(server) });
+  });
+
+  it.each([
+    [{ host: "10.0.0.7" }, {}, "10.0.0.7"],
+    [{}, { host: "10.2.0.0/16" }, "10.2.0.9"],
+  ])(
+    "is chosen as for a node if it listens on all, with the hints %j and the options %j",
+    async (hints, options, host) => {
+      const server = await onAllAddresses();
+      const addresses = ["10.0.0.7", "10.2.0.9"].map((address, at) => ({
+        address,
+        interface: `eth${at}`,
+        isInternal: false,
+      }));
+      vi.spyOn(thisMachine, "addresses").mockReturnValue(addresses);
+      expect((await registry(hints).announce(server, options)).instance).toEqual({ host, port: 8080 });
+    },
+  );
+
+  it("is that of the options behind a port mapping", async () => {
+    const mapped = { host: "orders-1.internal", port: 31_080 };
+    expect((await registry().announce(await onAllAddresses(), mapped)).instance).toEqual(mapped);
+  });
+
+  it("is not loopback if the registry is on another machine, unless the option says so", async () => {
+    const [server, acme] = [await listening(), registry({ registryHosts: ["10.0.0.1"] })];
+    const message = expect.stringContaining('set the option host to "127.0.0.1"');
+    await expect(acme.announce(server)).rejects.toMatchObject({ code: "MISCONFIGURED", message });
+    expect((await acme.announce(server, { host: "127.0.0.1" })).isListed).toBe(true);
+  });
+});
+
+describe("a server whose registry is away", () => {
+  it("starts, reports that once, and is listed in its latest state when the registry is back", async () => {
+    const acme = registry();
+    acme.outage = new DiscoveryError("UNAVAILABLE", "acme: refused");
+    const announced = await acme.announce(await listening());
+    await announced.setReady(false);
+    await acme.clock.advance(60_000);
+    expect([announced.isListed, acme.report.mock.calls.length]).toEqual([false, 1]);
+    acme.outage = undefined;
+    await acme.clock.advance(60_000);
+    expect([announced.isListed, acme.listed?.metadata]).toEqual([true, { ready: "false" }]);
+  });
+
+  it("is never listed after its stop", async () => {
+    const acme = registry();
+    acme.outage = new DiscoveryError("UNAVAILABLE", "acme: refused");
+    await acme.clock.settle((await acme.announce(await listening())).stop());
+    acme.outage = undefined;
+    await acme.clock.advance(60_000);
+    expect([acme.listed, acme.clock.pending]).toEqual([undefined, 0]);
+  });
+
+  it("fails its start with a wrong password, and tries no more", async () => {
+    const acme = registry();
+    acme.outage = new DiscoveryError("UNAUTHENTICATED", "acme: wrong password");
+    await expect(acme.announce(await listening())).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
+    acme.outage = undefined;
+    await acme.clock.advance(60_000);
+    expect(acme.listed).toBeUndefined();
+  });
+});
+
+describe("the stop of a server", () => {
+  it("lists it as not ready for good, withdraws it, and closes it when no request has come for a second", async () => {
+    const [server, acme] = [await listening(), registry()];
+    const announced = await acme.announce(server);
+    const stopped = announced.stop();
+    await announced.setReady(true);
+    await acme.clock.advance(499);
+    expect(acme.listed?.metadata).toEqual({ ready: "false" });
+    await acme.clock.advance(901);
+    expect([acme.listed, (await request(portOf(server))).headers.connection]).toEqual([undefined, "close"]);
+    await acme.clock.advance(999);
+    expect(server.listening).toBe(true);
+    await acme.clock.advance(1);
+    expect(server.listening).toBe(false);
+    await stopped;
+  });
+
+  it("closes it after 6.5 s although requests keep coming, and cuts one that hangs 10 s later", async () => {
+    const hanging = Promise.withResolvers<void>();
+    const server = await listening(({ url }, response) => (url === "/hang" ? hanging.resolve() : response.end()));
+    const [port, acme] = [portOf(server), registry()];
+    const cut = once(get({ host: "127.0.0.1", port, path: "/hang" }), "error");
+    await hanging.promise;
+    const announced = await acme.announce(server);
+    const begunAt = acme.clock.now();
+    const stopped = announced.stop();
+    for (; server.listening; await acme.clock.advance(500)) await request(port);
+    expect(acme.clock.now() - begunAt).toBe(6_500);
+    await acme.clock.advance(10_000);
+    await Promise.all([stopped, cut]);
+  });
+
+  it("is not needed if the program closes the server itself", async () => {
+    const [server, acme] = [await listening(), registry()];
+    await acme.announce(server);
+    await once(server.close(), "close");
+    await acme.clock.advance(1);
+    expect([acme.listed, acme.clock.pending]).toEqual([undefined, 0]);
+  });
+});
+
+it.each<[string, (server: Server) => Promise<unknown>]>([
+  ["server must be a server of Node.js", () => announceServer({ listen() {} } as never, inMemoryDiscovery())],
+  ["one that can announce", (server) => announceServer(server, {} as never)],
+  ["host must be", (server) => announceServer(server, inMemoryDiscovery(), { host: "0.0.0.0" })],
+  ["listens only on 127.0.0.1", (server) => announceServer(server, inMemoryDiscovery(), { host: "10.0.0.0/8" })],
+  ["Did you mean drainMs?", (server) => announceServer(server, inMemoryDiscovery(), { drain: 1 } as never)],
+])("announceServer refuses a mistake with the words: %s", async (words, act) => {
+  const expected = { code: "INVALID_OPTION", message: expect.stringContaining(words) };
+  await expect(act(await listening())).rejects.toMatchObject(expected);
+});
+
+describe.each(["0.0.0.0", "::", "0:0:0:0:0:0:0:0"])("announce with the host %s", (host) => {
+  it("is refused before anything is written, also through a combinator", async () => {
+    const acme = registry();
+    for (const discovery of [acme.discovery, merge(acme.discovery, inMemoryDiscovery())]) {
+      await expect(discovery.announce?.({ host, port: 8080 })).rejects.toThrow(/not .*announceServer/);
+    }
+    expect(acme.listed).toBeUndefined();
+  });
+
+  it("reaches a definition that replaces it", async () => {
+    const register = vi.fn(async () => {});
+    const registration = { renewMs: 5_000, register, unregister: async () => {} };
+    await using discovery = defineDiscovery({
+      name: "acme",
+      lookup: async () => [],
+      replacesWildcard: true,
+      registration,
+    });
+    await discovery.announce({ host, port: 8080 });
+    expect(register).toHaveBeenCalledOnce();
+  });
+});
