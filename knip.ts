@@ -16,6 +16,7 @@ export default {
     "lib0",
     "mocha",
     "qified",
+    "undici",
     "y-protocols",
     // Optional peers.
     "@aws-sdk/.+",

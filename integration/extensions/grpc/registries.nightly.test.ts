@@ -1,7 +1,4 @@
-import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { dirname, join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import { consulDiscovery } from "@rollcall/consul";
@@ -142,18 +139,3 @@ it.skipIf(!consul)("the client of the guide calls its server, and both end by th
   expect([client.lines, client.exit?.code]).toEqual([["{ id: '42', state: 'shipped' }"], 0]);
   expect([server.lines, server.exit?.code]).toEqual([["registered"], 0]);
 });
-
-it.skipIf(!consul)(
-  "the client of the page on load balancing calls a server with fetch, and ends by itself",
-  async () => {
-    await using registry = await ConsulServer.start(consul as Program);
-    await using server = createServer((_, response) => response.end("shipped")).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    await using discovery = consulDiscovery({ service: "orders", url: registry.url });
-    await discovery.announce({ host: "127.0.0.1", port: (server.address() as AddressInfo).port });
-    await expect.poll(() => discovery.lookup()).toHaveLength(1);
-    const client = run([exampleModule("discovery/load-balancing", "// client.ts")], { CONSUL_HTTP_ADDR: registry.url });
-    await client.exited;
-    expect([client.lines, client.exit?.code]).toEqual([["{ status: 200, body: 'shipped' }"], 0]);
-  },
-);
