@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { a, cname, NXDOMAIN, soa } from "./support/replies.js";
+import { a, cname, NXDOMAIN, REFUSED, soa, srv } from "./support/replies.js";
 import { World } from "./support/world.js";
 
 const options = { name: "orders.example", port: 7337, type: "A" } as const;
@@ -27,6 +27,18 @@ describe("an alias", () => {
     expect(await world.places(options)).toEqual(["10.1.0.1:7337"]);
     expect(world.servers.asked()).toEqual(["A orders.example", "A b.example", "A d.example"]);
   });
+
+  it.each([
+    ["an alias", options, cname("orders.example", "b.other")],
+    ["a target", { name: "orders.example" }, srv("orders.example", "b.other", 7337)],
+  ])(
+    "%s that the server refuses to resolve is a fault of the setup, and not of access",
+    async (what, given, record) => {
+      const world = new World(({ name }) => (name === "orders.example" ? { answers: [record] } : { rcode: REFUSED }));
+      const message = expect.stringContaining(`does not resolve b.other, which is ${what} of orders.example outside`);
+      await expect(world.lookup(given)).rejects.toMatchObject({ code: "MISCONFIGURED", message });
+    },
+  );
 
   it("an alias of a name without such records is an empty listing", async () => {
     const alias = cname("orders.example", "b.example");

@@ -10,6 +10,8 @@ interface AskServerOptions {
   readonly preferTcp: boolean;
   /** Whether to use EDNS (RFC 6891), which some servers do not support and some networks drop. */
   readonly edns: boolean;
+  /** How a response has led to the queried name, such as "an alias of orders.example". Missing for the user's name. */
+  readonly origin?: string;
   /** Aborts when the answer is no longer wanted. */
   readonly signal: AbortSignal;
 }
@@ -151,12 +153,23 @@ async function askServer(server: Endpoint, question: Question, options: AskServe
   let reply = await exchange(server, question, options);
   if (reply.kind === "noEdns") reply = await exchange(server, question, { ...options, edns: false });
   if (reply.kind === "answer") return reply;
+  if (reply.kind === "failure" && reply.code === "FORBIDDEN" && options.origin !== undefined) {
+    throw outsideZones(server, question, options.origin);
+  }
   const [code, why] =
     reply.kind === "failure"
       ? [reply.code, reply.why]
       : (["INVALID_RESPONSE", reply.kind === "truncated" ? reply.why : "does not understand the query"] as const);
   const message = `${formatEndpoint(server)} ${why}, when queried for ${question.type} of ${question.name}`;
   throw new QueryError(code, message, { continuesSearch: reply.kind === "failure" && reply.continuesSearch });
+}
+
+/** The query for the first name was allowed. So a refusal of the name that it has led to is no matter of access. */
+function outsideZones(server: Endpoint, { name }: Question, origin: string): QueryError {
+  const what = `${formatEndpoint(server)} does not resolve ${name}, which is ${origin} outside the server's zones (REFUSED)`;
+  const advice =
+    "let the server forward such names (in Consul, set recursors), or set the option url to a recursive resolver";
+  return new QueryError("MISCONFIGURED", `${what}; ${advice}`, { continuesSearch: false });
 }
 
 async function exchange(server: Endpoint, question: Question, options: AskServerOptions) {

@@ -85,7 +85,7 @@ export async function listServices(
     findTargets(names, families, found.glue, {
       book,
       clock,
-      resolve: (question) => resolve(question, { ...asking, deadline }),
+      resolve: (question) => resolve(question, { ...asking, deadline, origin: `a target of ${name}` }),
     });
   // Give the targets a new deadline if a search domain without a response has used up the first.
   const targets = await (deadline.signal.aborted

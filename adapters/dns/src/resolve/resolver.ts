@@ -16,6 +16,7 @@ export type Resolve = (question: Question) => Promise<Answer>;
  */
 export async function resolve(question: Question, options: AskOptions): Promise<Answer> {
   const seen = new Set<string>();
+  const forAlias = { ...options, origin: `an alias of ${question.name}` };
   let name = question.name;
   let ttl = Number.POSITIVE_INFINITY;
   for (;;) {
@@ -25,7 +26,7 @@ export async function resolve(question: Question, options: AskOptions): Promise<
       throw new QueryError("INVALID_RESPONSE", `${what}; correct the zone's CNAME records`);
     }
     seen.add(nameKey(name));
-    const answer = await ask({ ...question, name }, options);
+    const answer = await ask({ ...question, name }, name === question.name ? options : forAlias);
     ttl = Math.min(ttl, answer.ttl ?? ttl);
     const endsSearch = answer.endsSearch || name !== question.name;
     if (answer.alias === undefined) return { ...answer, endsSearch, ...(Number.isFinite(ttl) && { ttl }) };
