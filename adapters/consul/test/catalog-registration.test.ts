@@ -31,9 +31,12 @@ it("an instance is a node of its own in the catalog, which renews a session and 
   const { announcement } = await start("node-1");
   const record = catalog.nodes.get("orders:node-1");
   expect(record).toMatchObject({
-    Node: { Address: "10.0.0.7", Meta: { "rollcall-session": expect.any(String) } },
+    Node: { Address: "10.0.0.7", TaggedAddresses: { "rollcall-session": expect.any(String) } },
     Service: { ID: "orders:node-1", Service: "orders", Address: "10.0.0.7", Port: 7001 },
-    Checks: [{ Status: "passing", ServiceID: "orders:node-1" }],
+    Checks: [
+      { CheckID: "service:orders:node-1", Status: "passing", ServiceID: "orders:node-1" },
+      { CheckID: "rollcall-ready:orders:node-1", Status: "passing", ServiceID: "orders:node-1" },
+    ],
   });
   await clock.advance(600_000);
   expect(catalog.nodes.get("orders:node-1")).toEqual(record);

@@ -1,8 +1,11 @@
 import { randomUUID } from "node:crypto";
-import { type ConsulDiscoveryOptions, consulDiscovery } from "@rollcall/consul";
+import { Resolver } from "node:dns/promises";
+import { type ConsulDiscoveryOptions, consulDiscovery, consulLease } from "@rollcall/consul";
 import { describe, it } from "vitest";
+import { blockOf } from "../../docs/support/readme-blocks.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
 import { FaultyProxy } from "../../harness/faulty-proxy.ts";
+import { freePort } from "../../harness/ports.ts";
 import { http1Requests } from "../../harness/request-counters.ts";
 import { type ConsulOptions, ConsulServer } from "../../harness/servers/consul.ts";
 import type { Program } from "../../harness/servers/find-program.ts";
@@ -37,16 +40,19 @@ describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", {
     return { server, client, discovery };
   }
 
-  it("is one node with an address and a passing check, which goes with it", async ({ onTestFinished, expect }) => {
+  it("is one node with an address and passing checks, which goes with it", async ({ onTestFinished, expect }) => {
     const { client, discovery } = await begin(onTestFinished);
     await using ours = discovery({ tag: "blue" });
     const announcement = await ours.announce({ ...instance(1), metadata: { zone: "b" } });
-    expect(await ours.lookup()).toEqual([{ ...instance(1), metadata: { zone: "b" } }]);
+    expect(await ours.lookup()).toEqual([{ ...instance(1), metadata: { zone: "b", tags: "blue" } }]);
     const [entry] = (await client.ask("GET", "health/service/orders?passing&tag=blue")) as object[];
     expect(entry).toMatchObject({
       Node: { Node: "orders:node-1", Address: "10.77.0.1" },
       Service: { ID: "orders:node-1", Address: "10.77.0.1", Port: 7001, Meta: { "rollcall-id": "node-1", zone: "b" } },
-      Checks: [{ CheckID: "service:orders:node-1", Status: "passing" }],
+      Checks: [
+        { CheckID: "rollcall-ready:orders:node-1", Status: "passing" },
+        { CheckID: "service:orders:node-1", Status: "passing" },
+      ],
     });
     await announcement[Symbol.asyncDispose]();
     expect(await client.ids("orders")).toEqual([]);
@@ -61,6 +67,66 @@ describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", {
     const released = load<typeof import("@rollcall/consul")>(release, "@rollcall/consul");
     await using theirs = released.consulDiscovery({ service: "orders", url: server.url });
     expect(await theirs.lookup()).toEqual([{ ...instance(1), metadata: { zone: "b" } }]);
+  });
+
+  it(`rolls from release ${LAST_RELEASE}, with the same rules and leases`, async ({ onTestFinished, expect }) => {
+    const dnsPort = await freePort();
+    const { server, client, discovery } = await begin(onTestFinished, { managementToken: randomUUID(), dnsPort });
+    const token = randomUUID();
+    await client.createToken(token, blockOf("adapters/consul", "key_prefix").replaceAll("orders-cluster", "orders"));
+    const released = load<typeof import("@rollcall/consul")>(release, "@rollcall/consul");
+    const proxy = await FaultyProxy.start(server.port, onTestFinished);
+    const options = { service: "orders", token, url: server.url, timeoutMs: IN_TIME_MS };
+    const inCatalog = { ...options, register: "catalog", checkIntervalMs: 500 } as const;
+    const problems: string[] = [];
+    const report = ({ message }: Error) => void problems.push(message);
+    const ids = async () => (await client.ids("orders")).sort();
+
+    await using theirLease = released.consulLease(options);
+    await using ourLease = consulLease(options);
+    const held = await theirLease.acquire("billing", { owner: "theirs" });
+    await using theirs = released.consulDiscovery(inCatalog);
+    await using crashing = released.consulDiscovery({ ...inCatalog, url: `http://127.0.0.1:${proxy.port}` });
+    await using ours = discovery({ token });
+    const leaving = await theirs.announce(instance(1), { report });
+    await crashing.announce(instance(2));
+    const own = await ours.announce(instance(3), { report });
+    expect([await ours.lookup(), await theirs.lookup()]).toMatchObject([{ length: 3 }, { length: 3 }]);
+
+    await own.setReady?.(false);
+    expect([await ours.lookup(), await theirs.lookup()]).toMatchObject([{ length: 3 }, { length: 2 }]);
+    await own.setReady?.(true);
+    expect(await theirs.lookup()).toHaveLength(3);
+
+    // The release does not recognize a successor with its id, and removes it. The successor registers again.
+    await ours.announce(instance(1));
+    await leaving[Symbol.asyncDispose]();
+    await expect.poll(ids).toEqual(["node-1", "node-2", "node-3"]);
+
+    proxy.refuse();
+    const sessions = (await client.ask("GET", "session/node/orders:node-2")) as readonly { readonly ID: string }[];
+    for (const { ID } of sessions) await client.ask("PUT", `session/destroy/${ID}`);
+    await expect.poll(ids).toEqual(["node-1", "node-3"]);
+    const resolver = new Resolver();
+    resolver.setServers([`127.0.0.1:${dnsPort}`]);
+    expect(await resolver.resolveSrv("orders.service.consul")).toHaveLength(2);
+
+    expect([held?.lost.aborted, await ourLease.acquire("billing", { owner: "ours" })]).toEqual([false, undefined]);
+    await held?.[Symbol.asyncDispose]();
+    expect(await ourLease.acquire("billing", { owner: "ours" })).toBeDefined();
+    expect(problems).toEqual([]);
+    await proxy.listenAgain();
+  });
+
+  it("changes its node with a new session, so that a late removal fails", async ({ onTestFinished, expect }) => {
+    const { client, discovery } = await begin(onTestFinished);
+    await using ours = discovery();
+    await ours.announce(instance(1), { report() {} });
+    const index = async () => Object(await client.ask("GET", "catalog/node/orders:node-1")).Node.ModifyIndex;
+    const before = await index();
+    const [{ ID }] = (await client.ask("GET", "session/list")) as [{ readonly ID: string }];
+    await client.ask("PUT", `session/destroy/${ID}`);
+    await expect.poll(index).toBeGreaterThan(before);
   });
 
   it("is renewed without a write", async ({ onTestFinished, expect }) => {

@@ -26,6 +26,8 @@ export interface ConsulOptions {
   readonly tls?: { readonly ca: string; readonly certificate: string; readonly key: string; readonly mutual?: boolean };
   /** Store data on disk, so that a restart keeps it. Default: in memory, as with `-dev`. */
   readonly remembers?: boolean;
+  /** Serve DNS on this port, with all permissions. Default: no DNS. */
+  readonly dnsPort?: number;
 }
 
 /** A Consul agent on this machine that is also the only server. */
@@ -81,11 +83,15 @@ interface Ports {
   readonly serf: number;
 }
 
-function configFor({ managementToken, tls }: ConsulOptions, { port, server, serf }: Ports): object {
+function configFor({ managementToken, tls, dnsPort }: ConsulOptions, { port, server, serf }: Ports): object {
   const http = tls ? { http: -1, https: port } : { http: port, https: -1 };
-  const tokens = { initial_management: managementToken, agent: managementToken };
+  const tokens = {
+    initial_management: managementToken,
+    agent: managementToken,
+    ...(dnsPort && { dns: managementToken }),
+  };
   return {
-    ...consulConfiguration({ ...http, server, serf_lan: serf }),
+    ...consulConfiguration({ ...http, server, serf_lan: serf, ...(dnsPort && { dns: dnsPort }) }),
     log_level: "INFO",
     // The default makes the election after a restart take ten seconds.
     performance: { raft_multiplier: 1 },

@@ -1,14 +1,11 @@
 import type { ConsulCalls } from "../calls.js";
 import type { CheckedOptions } from "../options.js";
-
-/** Key in the metadata of a Consul node that stands for one instance: the session that the instance renews. */
-export const SESSION_KEY = "rollcall-session";
+import { ownerOf } from "./node-owner.js";
 
 /** A node in an entry of `/v1/health/service`. All is unchecked input. */
 interface NodeRecord {
   readonly Node?: unknown;
   readonly ModifyIndex?: unknown;
-  readonly Meta?: Readonly<Record<string, unknown>> | null;
 }
 
 /**
@@ -27,19 +24,21 @@ export async function removeCrashed(
 ): Promise<number> {
   const { entries } = await calls.health({}, signal);
   const nodes = entries.map((entry): NodeRecord => Object(Object(entry).Node));
-  const others = nodes.filter(({ Node, Meta }) => Node !== own && Object(Meta)[SESSION_KEY] !== undefined);
+  const others = nodes
+    .map((node) => ({ ...node, session: ownerOf(node)?.session }))
+    .filter(({ Node, session }) => Node !== own && session !== undefined);
   if (others.length === 0) return 1;
 
   const needs = "session:read on the nodes of the service";
   const { body } = await calls.ask("/session/list", { what: "the list of sessions", needs }, signal);
   const sessions = new Set((Array.isArray(body) ? body : []).map((session) => Object(session).ID));
-  const missing = others.filter(({ Meta }) => !sessions.has(Meta?.[SESSION_KEY]));
-  for (const { Node, ModifyIndex, Meta } of missing) {
+  const missing = others.filter(({ session }) => !sessions.has(session));
+  for (const { Node, ModifyIndex, session } of missing) {
     // The list can be that of a former leader, and has no sessions that the token may not read.
     const asked = {
       what: "the query of a session",
       needs,
-      params: { id: Meta?.[SESSION_KEY] },
+      params: { id: session },
       query: { consistent: 1 },
     };
     const { body: found, headers } = await calls.ask("/session/info/{id}", asked, signal);

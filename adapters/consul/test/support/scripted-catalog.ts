@@ -11,7 +11,7 @@ interface Request {
   readonly body?: any;
 }
 interface Registered {
-  readonly Node: { readonly Node: string; readonly Meta: Readonly<Record<string, string>>; ModifyIndex: number };
+  readonly Node: { readonly Node: string; readonly TaggedAddresses: object; ModifyIndex: number };
   readonly Service: { readonly ID: string } | undefined;
   readonly Checks: readonly object[];
 }
@@ -99,11 +99,11 @@ export class ScriptedCatalog {
     }
   }
 
-  #register({ Node: name, Address, SkipNodeUpdate, NodeMeta = {}, Service, Check }: Request["body"]): void {
+  #register({ Node: name, Address, SkipNodeUpdate, TaggedAddresses = {}, Service, Checks }: Request["body"]): void {
     const existing = this.nodes.get(name);
     const isKept = SkipNodeUpdate === true && existing !== undefined;
-    const Node = isKept ? existing.Node : { Node: name, Address, Meta: NodeMeta, ModifyIndex: ++this.#index };
-    this.nodes.set(name, { Node, Service: Service ?? existing?.Service, Checks: [Check] });
+    const Node = isKept ? existing.Node : { Node: name, Address, TaggedAddresses, ModifyIndex: ++this.#index };
+    this.nodes.set(name, { Node, Service: Service ?? existing?.Service, Checks });
   }
 
   #remove(name: string): void {
