@@ -277,9 +277,8 @@ export function checkOptions(options: WithServers<ConsulDiscoveryOptions>): Chec
     ...(options?.register === "catalog" && { ttlMs: CATALOG_TTL_MS }),
   });
   const { client, register, check, ttlMs, checkIntervalMs } = checked;
-  // The client has no methods for these requests.
-  const isWhole =
-    client === undefined || ((register === "agent" || client._put) && (checked.peer === undefined || client._get));
+  // The client has no methods for some requests, such as a registration with a weight.
+  const isWhole = client === undefined || (client._put && (checked.peer === undefined || client._get));
   requireOption(OWNER, "client", Boolean(isWhole), "a client of the package consul");
   if (register !== "agent" || checked.peer !== undefined) refuseIgnoredScope(OWNER, client, checked.partition);
   requireOption(OWNER, "check", register === "agent" || check === "ttl", '"ttl" with register: "catalog"');

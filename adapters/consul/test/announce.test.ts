@@ -26,6 +26,7 @@ function open(more: Partial<ConsulDiscoveryOptions> = {}) {
       return answer(registered ? [entry(7001)] : [], index);
     },
     register: async (call) => change(call),
+    put: async (call) => void (call.options.path === "/agent/service/register" && change(call)),
     deregister: async () => change(undefined),
     pass: async () => (registered ? answer(undefined) : unknown()),
     list: async () => answer(registered ? { "orders:node-1": {} } : {}),
@@ -119,6 +120,44 @@ it("an instance without an id is registered by its host and port", async () => {
   const { client, announce } = open();
   await announce({ host: "10.0.0.7", port: 7001 });
   expect(client.of("register")[0]?.options).toMatchObject({ id: "orders:10.0.0.7:7001", meta: {} });
+});
+
+it.each([
+  ["2.5", { passing: 3, warning: 1 }],
+  ["70000", { passing: 65_535, warning: 1 }],
+  ...["1", "0", "0.2", "-3", "heavy"].map((weight) => [weight, undefined] as const),
+])("an instance with the weight %s is registered with the weights %j", async (weight, weights) => {
+  const { client, announce } = open();
+  await announce({ ...SELF, metadata: { weight } });
+  const { body, ...options } = client.calls[0]?.options ?? {};
+  const registered = Object(body ?? options);
+  expect([registered.weights, registered.meta.weight]).toEqual([weights, weight]);
+});
+
+it("an instance that is not ready has a second check, which cannot deregister it, also after a loss", async () => {
+  const { clock, client, announce, forget } = open();
+  await (await announce()).setReady?.(false);
+  forget();
+  await clock.advance(5000);
+  const [, ...later] = client.of("register").map(({ options }) => options.checks);
+  const checks = [
+    expect.objectContaining({ checkid: "service:orders:node-1", status: "passing" }),
+    expect.objectContaining({ checkid: "rollcall-ready:orders:node-1", status: "critical" }),
+  ];
+  expect(later).toEqual([checks, checks]);
+  expect(Object(later[0])[1]).not.toHaveProperty("deregistercriticalserviceafter");
+});
+
+it("setReady(true) rejects if the agent fails to remove the second check, and the removal is repeated", async () => {
+  const { clock, agent, client, announce } = open();
+  const announcement = await announce({ ...SELF, metadata: { ready: "false" } });
+  const { put } = agent;
+  agent.put = () => Promise.reject(refusal(500, "No cluster leader"));
+  await expect(announcement.setReady?.(true)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  agent.put = put;
+  await clock.advance(60_000);
+  const removal = { path: "/agent/check/deregister/{id}", params: { id: "rollcall-ready:orders:node-1" } };
+  expect(client.of("put").map(({ options }) => options)).toMatchObject([removal, removal]);
 });
 
 it("an announcement sends heartbeats at its interval", async () => {

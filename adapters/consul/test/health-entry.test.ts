@@ -1,6 +1,6 @@
 import { normalizeListing } from "@rollcall/core";
 import { expect, it } from "vitest";
-import { readEntries, readEntry } from "../src/health-entry.js";
+import { healthOf, readEntries, readEntry } from "../src/health-entry.js";
 import { entry } from "./support/scripted-client.js";
 
 it("a service has its own address, port and metadata", () => {
@@ -76,4 +76,20 @@ it.each([
 it.each([1, 3])("a weight in the metadata of a passing service counts before its weight %i", (Passing) => {
   const Service = { Address: "10.0.0.1", Port: 1, Weights: { Passing, Warning: 1 }, Meta: { weight: "5" } };
   expect(readEntry({ Service })).toMatchObject({ metadata: { weight: "5" } });
+});
+
+it.each([
+  [{ Tags: ["v2", "blue"] }, { tags: "v2,blue" }],
+  [{ Tags: ["v2"], Meta: { tags: "own" } }, { tags: "own" }],
+  [{ Tags: [] }, undefined],
+  [{ Tags: null }, undefined],
+])("a service with %j has the metadata %j", (fields, metadata) => {
+  expect(Object(readEntry({ Service: { Address: "10.0.0.1", Port: 1, ...fields } })).metadata).toEqual(metadata);
+});
+
+it("the readiness check decides neither the health of an instance nor its metadata", () => {
+  const readiness = { CheckID: "rollcall-ready:orders:node-1", Status: "critical", Output: "" };
+  const draining = { ...entry(7001), Checks: [{ Status: "passing" }, readiness] };
+  expect([healthOf(draining), readEntry(draining)]).toEqual(["passing", readEntry(entry(7001))]);
+  expect(healthOf({ Checks: [{ Status: "critical", Output: "TTL expired" }, readiness] })).toBe("expired");
 });

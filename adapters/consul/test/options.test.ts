@@ -73,6 +73,13 @@ it("a client of the package consul is accepted, and an undefined option counts a
   expect(consulDiscovery({ service: "orders", client, tag: undefined } as never).name).toBe("consul(orders)");
 });
 
+it("a client that cannot make plain requests is refused, because it would drop a registration with a weight", () => {
+  const partial = { health: client.health, agent: client.agent };
+  expect(() => consulDiscovery({ service: "orders", client: partial } as never)).toThrow(
+    "a client of the package consul",
+  );
+});
+
 it("a url with a path and several tags are accepted", () => {
   const options = { service: "orders", url: " https://consul.example/proxy/", tls: { ca: "x" }, tag: ["a", "b"] };
   expect(consulDiscovery(options).name).toBe("consul(orders)");

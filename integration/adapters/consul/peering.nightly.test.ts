@@ -66,6 +66,12 @@ it.skipIf(!consul)("nodes list those of a peered cluster, with the rules for the
   await expect.poll(() => imported.lookup()).toEqual([instance(1)]);
   expect(await ours.lookup()).toEqual([instance(2)]);
 
+  // Consul exports one merged check, so the readiness check cannot be told from a failure.
+  await announcement.setReady?.(false);
+  await expect.poll(() => imported.lookup()).toEqual([]);
+  await announcement.setReady?.(true);
+  await expect.poll(() => imported.lookup()).toHaveLength(1);
+
   const listings = both.subscribe()[Symbol.asyncIterator]();
   const listed = async () => (await listings.next()).value?.map(({ id }: { id?: string }) => id).sort();
   while (`${await listed()}` !== "node-1,node-2");

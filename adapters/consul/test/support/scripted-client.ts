@@ -3,7 +3,7 @@ import type { ConsulClient } from "../../src/index.js";
 
 /** A call of the adapter to the client. */
 export interface ClientCall {
-  readonly method: "deregister" | "health" | "list" | "pass" | "register";
+  readonly method: "deregister" | "health" | "list" | "pass" | "put" | "register";
   readonly options: Readonly<Record<string, unknown>>;
 }
 
@@ -44,6 +44,11 @@ export class ScriptedClient implements ConsulClient {
     if (path === "/catalog/nodes") return { headers: {}, body: this.mayReadNodes() ? [{ Node: "agent-1" }] : [] };
     if (this.mayRead()) throw refusal(404, "ServiceName orders Not Found");
     throw refusal(403, `Permission denied: anonymous token lacks permission 'service:read' on "orders"`);
+  }
+
+  /** The requests for which the client has no method. */
+  _put(request: object): Promise<unknown> {
+    return this.#call("put", request);
   }
 
   of(method: ClientCall["method"]): ClientCall[] {
