@@ -122,7 +122,7 @@ it("an instance without an id is registered by its host and port", async () => {
   expect(client.of("register")[0]?.options).toMatchObject({ id: "orders:10.0.0.7:7001", meta: {} });
 });
 
-it.each([
+it.each<readonly [string, object | undefined]>([
   ["2.5", { passing: 3, warning: 1 }],
   ["70000", { passing: 65_535, warning: 1 }],
   ...["1", "0", "0.2", "-3", "heavy"].map((weight) => [weight, undefined] as const),
