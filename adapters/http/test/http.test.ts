@@ -52,7 +52,7 @@ describe("the format http_sd", () => {
 
   it("refuses a target with a prefix length, and says what to write", async () => {
     const { failure } = await serving((_, response) => response.end('[{ "targets": ["10.0.0.7/24:7337"] }]'));
-    const message = expect.stringMatching(/"10.0.0.7\/24:7337" is not an endpoint.*write host:port/);
+    const message = expect.stringMatching(/"10.0.0.7\/24:7337" is not an endpoint.*prefix length.*write host:port/);
     expect(await failure()).toMatchObject({ code: "INVALID_RESPONSE", message });
   });
 
