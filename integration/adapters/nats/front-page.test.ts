@@ -12,6 +12,7 @@ it.skipIf(!newNats.program)(
     await playFrontPage("adapters/nats", {
       replace: {
         '"127.0.0.1:4222"': `"127.0.0.1:${server.port}", auth: { user: "orders", pass: "PASSWORD" }`,
+        '"auto"': '"127.0.0.1"',
       },
     });
   },

@@ -9,6 +9,6 @@ it.skipIf(!redis.program)("the first program of the README forms a cluster, with
   const user = blockOf("adapters/redis", "ACL SETUSER").replace("ACL SETUSER", "user");
   await using server = await RedisServer.start(redis.program, ["user default off", user]);
   await playFrontPage("adapters/redis", {
-    replace: { "127.0.0.1:6379": `orders:PASSWORD@127.0.0.1:${server.port}` },
+    replace: { "127.0.0.1:6379": `orders:PASSWORD@127.0.0.1:${server.port}`, '"auto"': '"127.0.0.1"' },
   });
 });

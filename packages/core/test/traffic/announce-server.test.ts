@@ -78,6 +78,14 @@ describe("the address of a server", () => {
     },
   );
 
+  it("is loopback on a machine without a network whose registry is there, unless the option has a condition", async () => {
+    const [server, acme] = [await onAllAddresses(), registry({ registryHosts: ["127.0.0.1"] })];
+    vi.spyOn(thisMachine, "addresses").mockReturnValue([]);
+    const { instance } = await acme.clock.settle(acme.announce(server));
+    expect([instance.host, acme.report.mock.calls.length]).toEqual(["127.0.0.1", 1]);
+    await expect(acme.clock.settle(acme.announce(server, { host: { family: 4 } }))).rejects.toThrow("has no address");
+  });
+
   it("is that of the options behind a port mapping", async () => {
     const mapped = { host: "orders-1.internal", port: 31_080 };
     expect((await registry().announce(await onAllAddresses(), mapped)).instance).toEqual(mapped);
