@@ -16,6 +16,7 @@ const CANNOT = {
   listsItself: "it cannot announce",
   forget: "it cannot announce",
   ids: "the records have no place for an id",
+  quietWatch: "the adapter only polls",
   door: "queries use UDP",
   credentials: "name servers ask for none",
   otherServices: "the name server selects the records by their name",

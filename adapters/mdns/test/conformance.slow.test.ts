@@ -27,6 +27,7 @@ discoveryConformance(runner, {
   without: {
     takeover: "each announcement has its own name, and a record does not tell its age",
     door: "there is no server",
+    wipe: "there is no server",
     credentials: "there is no server",
     unavailability: "there is no server that could be away; interfaces that go are tested with simulated and real ones",
     stall: "there is no server that could stop answering, and an instance without answers is not listed",

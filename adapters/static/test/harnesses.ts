@@ -45,6 +45,7 @@ export function fileHarness(format: "lines" | "json"): ConformanceHarness {
       await write([]);
       return {
         create: (pass) => staticDiscovery(pass({ file, format, settleMs: 5, pollMs: 60 })),
+        createWithoutPolling: (pass) => staticDiscovery(pass({ file, format, settleMs: 5, pollMs: 30_000 })),
         add: (instance) => write([...others(instance), instance]),
         remove: (instance) => write(others(instance)),
         addDuplicate: (instance) => write([...entries, { ...instance, id: "another" }]),

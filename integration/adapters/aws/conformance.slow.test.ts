@@ -25,7 +25,7 @@ for (const [create, kind, without] of [
   discoveryConformance(kind === TASKS ? runner : differing, {
     name: create.name,
     has: ["idle", "options"],
-    without: { announce: READS, listsItself: READS, forget: READS, ...without },
+    without: { announce: READS, listsItself: READS, forget: READS, quietWatch: "the adapter only polls", ...without },
     settleMs: 30_000,
     quietMs: 300,
     ...(kind === MACHINES && { instance: onOnePort }),

@@ -28,6 +28,7 @@ export async function dnsConformance(runner: ConformanceRunner, { name, start }:
       listsItself: "it cannot announce",
       forget: "it cannot announce",
       ids: "the records contain no id",
+      quietWatch: "the adapter only polls",
       door: "queries use UDP",
       credentials: "the servers ask for none",
       otherServices: "the name server selects the records by their name",

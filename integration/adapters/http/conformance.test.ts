@@ -19,6 +19,7 @@ for (const { create, name, start, without } of nginx ? listRegistries(nginx) : [
       announce: READS,
       listsItself: READS,
       forget: READS,
+      quietWatch: "the adapter only polls",
       failover: "the adapter has one URL",
       ...(!accounts && { credentials: "the program logs in", rotation: "the program logs in" }),
     },

@@ -17,7 +17,11 @@ if (mongodb) {
   discoveryConformance(runner, {
     name: "MongoDB",
     has: ["idle", "options", "readiness", "replacement", "removals"],
-    without: { order: "the index has one order", duplicates: "_id has host and port" },
+    without: {
+      order: "the index has one order",
+      duplicates: "_id has host and port",
+      quietWatch: "the adapter only polls",
+    },
     settleMs: 30_000,
     quietMs: 800, // two renewals
     lookupTimeoutMs: (4 * TIMEOUT_MS) / 3,
@@ -41,6 +45,10 @@ if (mongodb) {
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         forget: (instance) => peers.remove(service, [instance]),
+        async wipe() {
+          await server.client.db("shop").dropDatabase();
+          door.cut();
+        },
         door,
       };
     },

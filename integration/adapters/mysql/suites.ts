@@ -32,7 +32,11 @@ export async function discoverySuite(program: Mysql | undefined): Promise<void> 
   discoveryConformance(runner, {
     name: program.kind,
     has: ["idle", "options", "readiness", "replacement", "removals"],
-    without: { order: "rows have no order", duplicates: "the primary key has host and port" },
+    without: {
+      order: "rows have no order",
+      duplicates: "the primary key has host and port",
+      quietWatch: "the adapter only polls",
+    },
     settleMs: 30_000,
     quietMs: 800,
     lookupTimeoutMs: 1.25 * TIMEOUT_MS,
@@ -54,6 +58,10 @@ export async function discoverySuite(program: Mysql | undefined): Promise<void> 
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         forget: (instance) => peers.remove(service, [instance]),
+        async wipe() {
+          await server.run("DROP TABLE rollcall_instances");
+          door.cut();
+        },
         door,
       };
     },

@@ -33,6 +33,8 @@ if (postgres) {
       });
       return {
         create: (pass) => postgresDiscovery(pass(optionsFor(ADMIN.secret))),
+        // The adapter polls once in a time to live.
+        createWithoutPolling: (pass) => postgresDiscovery(pass({ ...optionsFor(ADMIN.secret), ttlMs: 30_000 })),
         createUnknown: (pass) => postgresDiscovery(pass(optionsFor(ADMIN.secret, "-unknown"))),
         createWithPassword: (pass, password) => postgresDiscovery(pass(optionsFor(password))),
         add: (instance) => peers.put(service, [instance]),
@@ -40,6 +42,10 @@ if (postgres) {
         remove: (instance) => peers.remove(service, [instance]),
         addMalformed: () => peers.put(service, [{ host: "10.77.99.99", port: 0 }]),
         forget: (instance) => peers.remove(service, [instance]),
+        async wipe() {
+          await peers.run("DROP TABLE rollcall");
+          door.cut();
+        },
         door,
       };
     },

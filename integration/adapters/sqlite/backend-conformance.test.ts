@@ -43,6 +43,8 @@ discoveryConformance(runner, {
     stall: NO_SERVER,
     door: NO_SERVER,
     credentials: NO_SERVER,
+    wipe: NO_SERVER,
+    quietWatch: "the adapter only polls",
     unknownService: "a service without rows has no instances",
     order: "rows have no order",
   },

@@ -12,7 +12,7 @@ import { identity } from "./broken/identity.js";
 import { listings } from "./broken/listings.js";
 import { lookups } from "./broken/lookups.js";
 import { refusals } from "./broken/refusals.js";
-import { watches } from "./broken/watches.js";
+import { type BrokenWatch, watches } from "./broken/watches.js";
 import { smallHarness, startServer } from "./small/harness.ts";
 import { mutants } from "./small/mutants.ts";
 import type { BrokenAdapter } from "./support/broken-adapter.js";
@@ -44,9 +44,10 @@ describe("the suite rejects a broken adapter with advice", () => {
 });
 
 describe("the suite rejects an adapter that lacks what its harness claims", () => {
-  for (const { that, make, rejectedBy, says } of [...claims, ...watches, ...refusals]) {
+  const adapters: readonly Omit<BrokenWatch, "corrected">[] = [...claims, ...watches, ...refusals];
+  for (const { that, make, rejectedBy, says, harness: overrides } of adapters) {
     it(`if the adapter ${that}`, async () => {
-      const harness = registryHarness(make, { has: CLAIMED_CAPABILITIES });
+      const harness = registryHarness(make, { has: CLAIMED_CAPABILITIES, ...overrides });
       const { failed } = await inVirtualTime(() => runSuite(harness, (name) => name === rejectedBy));
       expect(failed[0]?.error?.message ?? "passed").toMatch(says);
       rejecting.add(rejectedBy);

@@ -9,7 +9,7 @@ import { describe, expect, it } from "vitest";
 import { CLAIMED_CAPABILITIES } from "../src/capability.js";
 import { CONFORMANCE_GROUPS } from "../src/index.js";
 import { refusals } from "./broken/refusals.js";
-import { watches } from "./broken/watches.js";
+import { type BrokenWatch, watches } from "./broken/watches.js";
 import { runSuite, type SuiteResult } from "./support/collecting-runner.js";
 import type { HandWrittenOptions } from "./support/hand-written.js";
 import { inMemoryHarness } from "./support/in-memory-harness.js";
@@ -37,9 +37,24 @@ describe("the suite accepts", () => {
     });
   }
 
-  it.each([...watches, ...refusals])("the correction of an adapter that $that", async ({ corrected, rejectedBy }) => {
-    const harness = registryHarness(corrected, { has: CLAIMED_CAPABILITIES });
+  it.each<BrokenWatch>([...watches, ...refusals])("the correction of an adapter that $that", async (adapter) => {
+    const { corrected, rejectedBy } = adapter;
+    const harness = registryHarness(corrected, { has: CLAIMED_CAPABILITIES, ...adapter.harness });
     const { failed, results } = await inVirtualTime(() => runSuite(harness, (name) => name === rejectedBy));
+    expect(failed).toEqual([]);
+    expect(results).toHaveLength(1);
+  });
+
+  it("a watch that is too slow for the first attempt of a case", async () => {
+    const slow = (options: HandWrittenOptions) => {
+      const watch = options.registry.watch.bind(options.registry);
+      options.registry.watch = ({ changed, cut }) => watch({ changed: () => void setTimeout(changed, 7_000), cut });
+      return defined(options);
+    };
+    const isWanted = (name: string) => name === "a watch reports each new and each removed instance";
+    const { failed, results } = await inVirtualTime(() =>
+      runSuite(registryHarness(slow, { settleMs: 30_000 }), isWanted),
+    );
     expect(failed).toEqual([]);
     expect(results).toHaveLength(1);
   });

@@ -58,7 +58,7 @@ export const announcing: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "other discoveries list an announced instance",
     says: /after announce had resolved: announce resolves once the mechanism lists the instance for others/,
-    also: 4,
+    also: 6,
   },
   {
     that: "announces without metadata",
@@ -69,6 +69,7 @@ export const announcing: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "other discoveries list the announced id and metadata",
     says: /list metadata zone=undefined instead of "zone-1": store them, or declare without\.metadata/,
+    also: ["metadata with separators and digits are listed unchanged"],
   },
   {
     that: "returns another instance than it registered",
@@ -149,6 +150,7 @@ export const announcing: readonly BrokenAdapter[] = [
     rejectedBy: "a withdrawn instance is no longer listed",
     says: /withdrawing removes the instance from the registry/,
     also: [
+      "instances without ids that share a host or a port are announced apart",
       "one discovery can announce two instances",
       "an announcement can be withdrawn repeatedly, even concurrently",
       "a withdrawn instance stays unlisted",
@@ -206,7 +208,11 @@ export const announcing: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a renewal in flight does not register a withdrawn instance again",
     says: /was withdrawn while the registry did not answer/,
-    also: ["a withdrawn instance is no longer listed", "a withdrawn instance stays unlisted"],
+    also: [
+      "instances without ids that share a host or a port are announced apart",
+      "a withdrawn instance is no longer listed",
+      "a withdrawn instance stays unlisted",
+    ],
   },
   {
     that: "cannot announce the same instance again",

@@ -169,7 +169,7 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a new instance is listed together with the existing ones",
     says: /the last listing was \{10\.77\.0\.2:7002\}: after each change yield the complete listing/,
-    also: 24,
+    also: 25,
   },
   {
     that: "never removes an instance",
@@ -182,7 +182,7 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a removed instance is no longer listed",
     says: /remove instances that the mechanism no longer lists/,
-    also: 11,
+    also: 12,
   },
   {
     that: "repeats the last listing instead of an empty one",
@@ -196,6 +196,7 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "an empty listing follows when the last instance is removed",
     says: /an empty listing is a listing: yield it/,
+    also: ["a watch that began before the service existed reports its first instance"],
   },
   {
     that: "lists each instance only once in its lifetime",
@@ -210,7 +211,10 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "an instance that registers again is listed again",
     says: /list instances again after they were removed/,
-    also: ["an instance can be announced again after it was withdrawn"],
+    also: [
+      "a watch that began before the service existed reports its first instance",
+      "an instance can be announced again after it was withdrawn",
+    ],
   },
   {
     that: "polls and yields every answer",
@@ -244,6 +248,7 @@ export const changes: readonly BrokenAdapter[] = [
     make: comparing((one, other) => places(one).sort().join() === places(other).sort().join()),
     rejectedBy: "a subscription yields a new listing when metadata change",
     says: /compare metadata too/,
+    also: ["a watch reports each change of metadata"],
   },
   {
     that: "loses changes that follow each other closely",

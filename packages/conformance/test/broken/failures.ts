@@ -75,6 +75,7 @@ export const failures: readonly BrokenAdapter[] = [
     rejectedBy: "a lookup fails while the backend is unavailable",
     says: /lookup returned 0 instances: a failure is not an empty listing/,
     also: [
+      "a lookup does not return an earlier listing during an outage",
       "an outage error has a code, the discovery's name and a description",
       "an outage error is retryable",
       "lookups and subscriptions fail if all records are malformed",
@@ -211,6 +212,7 @@ export const failures: readonly BrokenAdapter[] = [
     rejectedBy: "a lookup fails while the backend is unavailable",
     says: /threw Error \(connection refused\), which is not a DiscoveryError: wrap it with toDiscoveryError/,
     also: [
+      "a lookup does not return an earlier listing during an outage",
       "an outage error has a code, the discovery's name and a description",
       "an outage error is retryable",
       "an announcement fails while the backend is unavailable",

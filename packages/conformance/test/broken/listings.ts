@@ -52,6 +52,7 @@ export const listings: readonly BrokenAdapter[] = [
     rejectedBy: "the first listing contains all registered instances",
     says: /no listing came within .*: yield the complete current listing before waiting/,
     also: [
+      "a watch reports each new and each removed instance",
       "a new instance is listed together with the existing ones",
       "a slow consumer receives the latest listing instead of a queue",
       "one discovery can announce two instances",
@@ -69,7 +70,11 @@ export const listings: readonly BrokenAdapter[] = [
       }),
     rejectedBy: "the first listing is empty if no instance is registered",
     says: /yield an empty listing if no instance is registered/,
-    also: ["an unknown service has an empty listing", "a subscription does not repeat an empty listing"],
+    also: [
+      "a watch that began before the service existed reports its first instance",
+      "an unknown service has an empty listing",
+      "a subscription does not repeat an empty listing",
+    ],
   },
   {
     that: "fails for an unknown service",
@@ -80,8 +85,8 @@ export const listings: readonly BrokenAdapter[] = [
   {
     that: "reads only the first page",
     make: listing((texts, read) => read(texts.slice(0, 50))),
-    rejectedBy: "a listing of 100 instances is complete",
-    says: /50 of 100 were missing .*: read every page/,
+    rejectedBy: "a listing of more than 100 instances is complete",
+    says: /51 of 101 were missing .*: read every page/,
   },
   {
     that: "does not freeze its listings",
@@ -100,7 +105,7 @@ export const listings: readonly BrokenAdapter[] = [
     make: reading((instance) => ({ ...instance, port: String(instance.port) })),
     rejectedBy: "every listed instance has a valid host and port",
     says: /port is "7001": give a whole number/,
-    also: 12,
+    also: 14,
   },
   {
     that: "lists duplicates",
@@ -122,6 +127,7 @@ export const listings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "two ports of one host are listed as two instances",
     says: /tell instances apart by host and port.*without\.ports/,
+    also: ["instances without ids that share a host or a port are announced apart"],
   },
   {
     that: "loses ids",
@@ -139,6 +145,8 @@ export const listings: readonly BrokenAdapter[] = [
     rejectedBy: "listings contain the registered metadata",
     says: /metadata zone="zone-1" was listed as undefined/,
     also: [
+      "a watch reports each change of metadata",
+      "metadata with separators and digits are listed unchanged",
       "a subscription yields a new listing when metadata change",
       "other discoveries list the announced id and metadata",
     ],

@@ -23,7 +23,12 @@ export const lookups: readonly BrokenAdapter[] = [
     make: looking((lookup) => async (request) => Object.freeze((await lookup(request)).slice(0, 2))),
     rejectedBy: "a lookup returns all registered instances",
     says: /lookup returned \{.*\} while \{.*\} were registered: read the whole answer/,
-    also: ["lookup and subscribe return the same instances", "one discovery can announce two instances"],
+    also: [
+      "a listing of more than 100 instances is complete",
+      "instances without ids that share a host or a port are announced apart",
+      "lookup and subscribe return the same instances",
+      "one discovery can announce two instances",
+    ],
   },
   {
     that: "returns undefined instead of an empty listing",
@@ -52,6 +57,8 @@ export const lookups: readonly BrokenAdapter[] = [
     rejectedBy: "a lookup does not return an outdated listing",
     says: /a second lookup returned .*: ask the registry each time/,
     also: [
+      "a lookup does not return an earlier listing during an outage",
+      "instances without ids that share a host or a port are announced apart",
       "an announced instance is registered again after the registry lost it",
       "an announcement is renewed again after an outage",
     ],

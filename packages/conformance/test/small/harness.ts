@@ -47,6 +47,10 @@ export function smallHarness(
         },
         remove: (instance) => registry.unregister(instance),
         forget: (instance) => registry.unregister(instance),
+        async wipe() {
+          await registry.send({ op: "wipe" });
+          door.cut();
+        },
         addMalformed: () => put("malformed", { host: 7 }),
         addDuplicate: (instance) => put("duplicate", { ...instance, id: "duplicate" }),
         createWithPassword: (pass, password) => create(pass({ ...options, password })),

@@ -74,7 +74,129 @@ class KeepingAdapter extends SmallAdapter {
   }
 }
 
+/** Reads the names of the records, and then each record. @param read gets the request for one record */
+function readingEach(read: (record: Promise<InstanceLike | undefined>) => Promise<InstanceLike | undefined>) {
+  return class extends SmallAdapter {
+    override async lookup(request: SessionRequest) {
+      const get = async (name: string) => (await super.lookup(request)).find((each) => JSON.stringify(each) === name);
+      const names = (await super.lookup(request)).map((record) => JSON.stringify(record));
+      return (await Promise.all(names.map((name) => read(get(name))))).filter((record) => record !== undefined);
+    }
+  };
+}
+
+function keyedBy(keyOf: (self: ServiceInstance) => string) {
+  return class extends SmallAdapter {
+    override async register(self: ServiceInstance) {
+      await this.send({ op: "put", key: keyOf(self), value: self, ttlMs: this.options.ttlMs });
+    }
+    override async unregister(self: ServiceInstance) {
+      await this.send({ op: "delete", key: keyOf(self) });
+    }
+  };
+}
+
 export const mutants: readonly Mutant[] = [
+  mutant(
+    "keeps a session that has expired",
+    class extends SmallAdapter {
+      #renewedAt = Infinity;
+      override async register(self: ServiceInstance, signal: AbortSignal) {
+        if (performance.now() - this.#renewedAt > this.options.ttlMs) throw new Error("the session has expired");
+        await super.register(self, signal);
+        this.#renewedAt = performance.now();
+      }
+    },
+    "an instance is listed again after an outage that has outlasted its record",
+    /has expired, open a new one/,
+  ),
+  mutant(
+    "refuses a registry whose revision has gone back",
+    class extends SmallAdapter {
+      #seen = 0;
+      override async register(self: ServiceInstance, signal: AbortSignal) {
+        const [revision] = (await this.send({ op: "revision" })) as [number];
+        if (revision < this.#seen) throw new Error("the client is ahead of the registry");
+        await super.register(self, signal);
+        this.#seen = revision + 1;
+      }
+    },
+    "an instance is listed again after the registry has restarted without its data",
+    /open a new client/,
+  ),
+  mutant(
+    "reconnects its watch without reading the listing again",
+    class extends SmallAdapter {
+      override async *subscribe(request: SessionRequest) {
+        for (let skipped = 0; !request.signal.aborted; skipped = 1) {
+          try {
+            for await (const listing of super.subscribe(request)) if (skipped-- <= 0) yield listing;
+          } catch {
+            await sleep(systemClock, this.options.renewMs, request.signal);
+          }
+        }
+      }
+    },
+    "a watch that loses its connection misses no change, or its subscription fails",
+    /throw when the connection is lost/,
+  ),
+  mutant(
+    "fails if a record is gone when it reads it",
+    readingEach(async (record) => (await record) ?? Promise.reject(new Error("no such record"))),
+    "a lookup succeeds if an instance is removed meanwhile",
+    /leave out a record that is gone when you read it/,
+  ),
+  mutant(
+    "leaves out a record whose request has failed",
+    readingEach((record) => record.catch(() => undefined)),
+    "a lookup that loses its connection lists all instances or fails",
+    /if the request for a record or a page fails, throw/,
+  ),
+  mutant(
+    "returns its last listing during an outage",
+    class extends SmallAdapter {
+      #last: InstanceLike[] | undefined;
+      override async lookup(request: SessionRequest) {
+        this.#last = await super.lookup(request).catch((error) => this.#last ?? Promise.reject(error));
+        return this.#last;
+      }
+    },
+    "a lookup does not return an earlier listing during an outage",
+    /throw instead of returning a cache/,
+  ),
+  ...(["id", "host", "port"] as const).map((part) =>
+    mutant(
+      `uses only the ${part} as the key of a record`,
+      keyedBy((self) => String(self[part])),
+      "instances without ids that share a host or a port are announced apart",
+      /use host and port together as the key/,
+    ),
+  ),
+  mutant(
+    "fails to withdraw a record that is gone",
+    class extends SmallAdapter {
+      constructor(options: SmallOptions) {
+        super({ ...options, renewMs: 60_000 });
+      }
+      override async unregister(self: ServiceInstance) {
+        if ((await this.send({ op: "list" })).length === 0) throw new Error("no such record");
+        await super.unregister(self);
+      }
+    },
+    "an instance that the registry has lost can be withdrawn",
+    /a record that is already gone is no error/,
+  ),
+  mutant(
+    "splits metadata at each equals sign",
+    class extends SmallAdapter {
+      override register(self: ServiceInstance, signal: AbortSignal) {
+        const pairs = Object.entries(self.metadata ?? {}).map((pair) => pair.join("=").split("="));
+        return super.register({ ...self, metadata: Object.fromEntries(pairs) }, signal);
+      }
+    },
+    "metadata with separators and digits are listed unchanged",
+    /split a pair only at its first separator/,
+  ),
   mutant(
     "keeps the process alive until dispose",
     KeepingAdapter,

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 
 export interface Request {
-  readonly op: "list" | "watch" | "ping" | "put" | "delete";
+  readonly op: "list" | "watch" | "ping" | "put" | "delete" | "revision" | "wipe";
   readonly password: string;
   readonly space: string;
   /** An empty one stands for all of the space. */

@@ -4,6 +4,8 @@ import { type Answer, onMessage, PASSWORD, type Request } from "./protocol.ts";
 
 const records = new Map<string, { readonly value: unknown; readonly expiry: NodeJS.Timeout | undefined }>();
 const watches = new Set<{ readonly prefix: string; readonly tell: () => void }>();
+/** The number of writes to each space. */
+const revisions = new Map<string, number>();
 
 function change(key: string, value?: unknown, ttlMs?: number): void {
   clearTimeout(records.get(key)?.expiry);
@@ -19,6 +21,12 @@ const server = createServer((socket) => {
     if (password !== PASSWORD) return send({ error: "WRONG_PASSWORD" });
     const prefix = service === "" ? `${space}/` : `${space}/${service}/`;
     if (op === "put" || op === "delete") change(prefix + key, op === "put" ? value : undefined, ttlMs);
+    if (op === "put") revisions.set(space, (revisions.get(space) ?? 0) + 1);
+    if (op === "revision") return send({ values: [revisions.get(space) ?? 0] });
+    if (op === "wipe") {
+      revisions.delete(space);
+      for (const each of records.keys()) if (each.startsWith(`${space}/`)) change(each);
+    }
     if (op === "watch") {
       const watch = { prefix, tell: () => send({ changed: true }) };
       watches.add(watch);

@@ -38,6 +38,10 @@ export class Registry {
     return () => this.#watchers.delete(watcher);
   }
 
+  get size(): number {
+    return this.#records.size;
+  }
+
   // For the harness.
 
   putNow(key: string, text: string): void {

@@ -5,8 +5,17 @@ import { formatEndpoint, type ServiceInstance } from "@rollcall/core";
 import { afterAll, describe, it } from "vitest";
 import { myRegistryAdapter, myRegistryDiscovery } from "../src/index.js";
 
-const registry = fork(new URL("registry.js", import.meta.url), { execArgv: [] });
+const start = (port: number) => fork(new URL("registry.js", import.meta.url), [String(port)], { execArgv: [] });
+let registry = start(0);
 const [port] = (await once(registry, "message")) as [number];
+
+/** Restarts the registry, which keeps its records only in memory. */
+async function wipe() {
+  registry.kill();
+  await once(registry, "exit");
+  registry = start(port);
+  await once(registry, "message");
+}
 
 let services = 0;
 
@@ -17,12 +26,14 @@ const harness: ConformanceHarness = {
   has: ["idle", "options", "readiness", "replacement"],
   without: {
     order: "the registry lists records in the order of their registration",
+    quietWatch: "the plugin only polls", // remove this line when the plugin gets `changes` or `subscribe`
     // lookup-only: announce: "the registry is written by other programs",
     // lookup-only: listsItself: "the plugin does not announce",
     // lookup-only: forget: "the plugin does not announce",
     // lookup-only: expiry: "the plugin does not announce",
   },
   async open() {
+    // Leave it to `add` to create the service, so that the suite also sees a service that does not exist yet.
     const service = `orders-${++services}`;
     const write = async (method: string, key: string, record?: object, ofService = service) => {
       const body = record && JSON.stringify(record);
@@ -36,12 +47,15 @@ const harness: ConformanceHarness = {
     return {
       door,
       create: (pass) => myRegistryDiscovery(pass(options)),
+      // Frequent polls would hide what a watch misses.
+      createWithoutPolling: (pass) => myRegistryDiscovery(pass({ ...options, pollMs: 30_000 })),
       createUnknown: (pass) => myRegistryDiscovery(pass({ ...options, service: `${service}-unknown` })),
       createWithPassword: (pass, token) => myRegistryDiscovery(pass({ ...options, token })),
       add: (instance) => write("PUT", formatEndpoint(instance), instance),
       addToOtherService: (instance, rename) => write("PUT", formatEndpoint(instance), instance, rename(service)),
       remove,
       forget: remove,
+      wipe,
       addDuplicate: (instance) => write("PUT", "duplicate", { ...instance, id: "duplicate" }),
       addMalformed: () => write("PUT", "malformed", { host: 7 }),
     };

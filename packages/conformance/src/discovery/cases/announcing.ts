@@ -1,5 +1,5 @@
 import type { ServiceInstance } from "@rollcall/core";
-import { check, find, show } from "../../verdict.js";
+import { check, find, samePlaces, show } from "../../verdict.js";
 import { APPEARS, announce, waitUntil, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
 
@@ -89,6 +89,34 @@ export const announcing = group("announcing", (it) => {
       const { instance } = await announce(context, self);
       await context.forget(instance);
       await waitUntil(context, instance, "listed", context.timing.settleMs, REGISTER_AGAIN);
+    },
+  );
+
+  it(
+    "instances without ids that share a host or a port are announced apart",
+    ["announce", "ports"],
+    async (context) => {
+      const [{ host, port }, other] = [context.instance(1), context.instance(2)];
+      const staying = [
+        { host, port: other.port },
+        { host: other.host, port },
+      ];
+      const observer = await context.create();
+      const isListed = async (expected: readonly ServiceInstance[]) => {
+        const found = await observer.lookup();
+        check(
+          samePlaces(found, expected),
+          `${show(found)} is listed instead of ${show(expected)}: use host and port together as the key of a record, ` +
+            "because a server has no id.",
+        );
+      };
+      const [leaving] = await Promise.all([
+        announce(context, { host, port }),
+        ...staying.map((self) => announce(context, self)),
+      ]);
+      await isListed([{ host, port }, ...staying]);
+      await withdraw(context, leaving);
+      await isListed(staying);
     },
   );
 

@@ -16,6 +16,17 @@ export const failures = group("failures", (it) => {
     await lookupFails(context, discovery.lookup());
   });
 
+  it("a lookup does not return an earlier listing during an outage", ["unavailability"], async (context) => {
+    const discovery = await context.createWithBaseline();
+    await discovery.lookup();
+    await context.makeUnavailable();
+    await lookupFails(
+      context,
+      discovery.lookup(),
+      "throw instead of returning a cache; the node keeps its last listing itself",
+    );
+  });
+
   it("a new subscription fails while the backend is unavailable", ["unavailability"], async (context) => {
     await context.add(context.instance(1));
     const discovery = await context.create();
@@ -125,12 +136,16 @@ export const failures = group("failures", (it) => {
   });
 });
 
-async function lookupFails(context: CaseContext, lookup: Promise<readonly unknown[]>): Promise<unknown> {
+async function lookupFails(
+  context: CaseContext,
+  lookup: Promise<readonly unknown[]>,
+  advice = NOT_EMPTY,
+): Promise<unknown> {
   const ms = Math.max(context.timing.settleMs, context.timing.lookupTimeoutMs);
   const result = await outcome(lookup, ms);
   if (result.state === "pending")
     return timeOut(`lookup neither resolved nor rejected within ${ms} ms: ${ONE_SESSION}.`);
-  if (result.state === "fulfilled") return fail(`lookup returned ${result.value.length} instances: ${NOT_EMPTY}.`);
+  if (result.state === "fulfilled") return fail(`lookup returned ${result.value.length} instances: ${advice}.`);
   if (isDiscoveryError(result.reason)) return result.reason;
   return fail(
     `lookup threw ${showError(result.reason)}, which is not a DiscoveryError: wrap it with toDiscoveryError.`,

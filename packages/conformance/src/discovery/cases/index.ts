@@ -9,6 +9,7 @@ import { failures } from "./failures.js";
 import { handles } from "./handles.js";
 import { identity } from "./identity.js";
 import { idle } from "./idle.js";
+import { interruptions } from "./interruptions.js";
 import { listings } from "./listings.js";
 import { lookups } from "./lookups.js";
 import { readiness } from "./readiness.js";
@@ -17,6 +18,7 @@ import { refusals } from "./refusals.js";
 import { removals } from "./removals.js";
 import { renewing } from "./renewing.js";
 import { replacement } from "./replacement.js";
+import { watches } from "./watches.js";
 import { withdrawing } from "./withdrawing.js";
 
 /** All cases, in the order in which an author should fix failures. */
@@ -25,9 +27,11 @@ export const CONFORMANCE_GROUPS: readonly ConformanceGroup[] = Object.freeze([
   listings,
   lookups,
   changes,
+  watches,
   endings,
   disposal,
   failures,
+  interruptions,
   credentials,
   records,
   announcing,

@@ -1,11 +1,16 @@
 import { isHost, isIPv6, isPort, type Listing, type ServiceInstance } from "@rollcall/core";
 import { check, fail, find, samePlaces, show } from "../../verdict.js";
+import { announce } from "../context/announcing-steps.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
 const FIRST = "yield the complete current listing before waiting for changes";
 const WHOLE_NAME = "compare the whole name of the service, and end a key prefix with a separator";
 /** Names that a comparison by prefix, suffix or substring takes for the name of the service. */
 const SIMILAR_NAMES = [(service: string) => `${service}-cluster`, (service: string) => `eu-${service}`];
+/** One more than the most common size of a page. */
+const MANY = 101;
+/** Values that an encoding without escapes cuts, or that a parser turns into numbers. */
+const AWKWARD = { link: "https://example.com/a?b=c&d=%20", list: 'a, "b"; c', build: "007" };
 
 /** The content of listings. */
 export const listings = group("listings", (it) => {
@@ -56,14 +61,16 @@ export const listings = group("listings", (it) => {
     await watcher.until(own, `follow the changes of this service alone; ${WHOLE_NAME}`);
   });
 
-  it("a listing of 100 instances is complete", [], async (context) => {
-    const registered = await context.addInstances(100);
-    const listing = await context.watch(await context.create()).next(FIRST);
-    const missing = registered.filter((instance) => find(listing, instance) === undefined);
-    check(
-      missing.length === 0,
-      `${missing.length} of 100 were missing (${show(missing)}): read every page, packet or slice before yielding.`,
-    );
+  it("a listing of more than 100 instances is complete", [], async (context) => {
+    const registered = await context.addInstances(MANY);
+    const discovery = await context.create();
+    for (const listing of [await discovery.lookup(), await context.watch(discovery).next(FIRST)]) {
+      const missing = registered.filter((instance) => find(listing, instance) === undefined);
+      check(
+        missing.length === 0,
+        `${missing.length} of ${MANY} were missing (${show(missing)}): read every page, packet or slice before yielding.`,
+      );
+    }
   });
 
   it("listings and their instances are frozen", [], async (context) => {
@@ -130,6 +137,20 @@ export const listings = group("listings", (it) => {
             "pass them on as strings, or declare without.metadata.",
         );
       }
+    }
+  });
+
+  it("metadata with separators and digits are listed unchanged", ["metadata"], async (context) => {
+    const instance = { ...context.instance(1), metadata: AWKWARD };
+    if (context.harness.without?.announce === undefined) await announce(context, instance);
+    else await context.add(instance);
+    const metadata = find(await (await context.create()).lookup(), instance)?.metadata;
+    for (const [key, value] of Object.entries(AWKWARD)) {
+      check(
+        metadata?.[key] === value,
+        `metadata ${key}=${JSON.stringify(value)} was listed as ${JSON.stringify(metadata?.[key])}: ` +
+          "a value can be any string, so escape it, and split a pair only at its first separator.",
+      );
     }
   });
 

@@ -1,7 +1,7 @@
 import { isDiscoveryError } from "@rollcall/core";
 import { check, fail, find, outcome, show, showError } from "../../verdict.js";
 import { abortAtEachStep } from "../context/aborted-registration.js";
-import { announced, staysGone, withdraw } from "../context/announcing-steps.js";
+import { announced, looksUpAgain, staysGone, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
 import { DEPARTURE_MS } from "../context/watcher.js";
 
@@ -31,6 +31,17 @@ export const withdrawing = group("withdrawing", (it) => {
     const again = withdraw(context, announcement);
     await again.catch((thrown) => fail(`withdrawing again: ${showError(thrown)}. Return the first call's promise.`));
     await observer.until([context.baselineInstance], GONE);
+  });
+
+  it("an instance that the registry has lost can be withdrawn", ["announce", "forget"], async (context) => {
+    const discovery = await context.createAnnouncer();
+    const announcement = await discovery.announce(context.instance(1));
+    await context.forget(announcement.instance);
+    // `forget` may have restarted the registry.
+    await looksUpAgain(context, discovery, "open a new connection after a failure");
+    await withdraw(context, announcement).catch((thrown) =>
+      fail(`the withdrawal failed with ${showError(thrown)}: a record that is already gone is no error.`),
+    );
   });
 
   it("a withdrawn instance stays unlisted", ["announce"], async (context) => {

@@ -1,5 +1,12 @@
-import { type Announcement, type Listing, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
-import { check, find, show, timeOut, within } from "../../verdict.js";
+import {
+  type Announcement,
+  type Listing,
+  type ServiceDiscovery,
+  type ServiceInstance,
+  sleep,
+  systemClock,
+} from "@rollcall/core";
+import { check, find, outcome, show, showError, timeOut, within } from "../../verdict.js";
 import type { CaseContext } from "./case-context.js";
 import type { Watcher } from "./watcher.js";
 
@@ -56,6 +63,18 @@ export async function waitUntil(
 export async function staysGone(context: CaseContext, instance: ServiceInstance, advice: string): Promise<void> {
   const isListed = await sees(context, context.timing.quietMs, (listing) => lists(listing, instance, {}));
   check(!isListed, `${show([instance])} is listed: ${advice}.`);
+}
+
+/** Waits until the lookups of a discovery succeed again. Its client may need some attempts to reconnect. */
+export async function looksUpAgain(context: CaseContext, discovery: ServiceDiscovery, advice: string): Promise<void> {
+  const { settleMs } = context.timing;
+  for (const end = performance.now() + settleMs; ; await sleep(systemClock, 20)) {
+    const seen = await outcome(discovery.lookup(), settleMs);
+    if (seen.state === "fulfilled") return;
+    if (performance.now() < end) continue;
+    const how = seen.state === "rejected" ? `fail with ${showError(seen.reason)}` : "hang";
+    timeOut(`after ${settleMs} ms, the lookups of the announcing discovery still ${how}: ${advice}.`);
+  }
 }
 
 export async function setReady(announcement: Announcement, isReady: boolean): Promise<void> {
