@@ -96,7 +96,60 @@ function keyedBy(keyOf: (self: ServiceInstance) => string) {
   };
 }
 
+/** Keeps its listing by address. @param remove applies the removal of a record to it */
+function applyingEvents(remove: (listed: Map<string, ServiceInstance>, address: string) => void) {
+  return class extends SmallAdapter {
+    override async *subscribe(request: SessionRequest) {
+      const listed = new Map<string, ServiceInstance>();
+      let before: ServiceInstance[] = [];
+      for await (const records of super.subscribe(request) as AsyncIterable<ServiceInstance[]>) {
+        const missingIn = (others: ServiceInstance[]) => (record: ServiceInstance) =>
+          !others.some(({ id }) => id === record.id);
+        for (const record of before.filter(missingIn(records))) remove(listed, formatEndpoint(record));
+        for (const record of records.filter(missingIn(before))) listed.set(formatEndpoint(record), record);
+        before = records;
+        yield [...listed.values()];
+      }
+    }
+  };
+}
+
+const STATUS = "an HTTP status of 503 counts as an outage";
+
 export const mutants: readonly Mutant[] = [
+  mutant(
+    "splits the key of a removed record at each colon",
+    applyingEvents((listed, address) => listed.delete(address.split(":", 2).join(":"))),
+    "a removed IPv6 address is no longer listed",
+    /do not split that at its first colon/,
+  ),
+  mutant(
+    "removes an address with the first of its records",
+    applyingEvents((listed, address) => listed.delete(address)),
+    "an endpoint stays listed while one of its two records remains",
+    /keep records by their key in the registry/,
+  ),
+  mutant(
+    "takes an HTTP error for an empty listing",
+    class extends SmallAdapter {
+      override async lookup({ signal }: SessionRequest) {
+        const response = await fetch(`http://127.0.0.1:${this.options.port}`, { signal });
+        return response.ok ? ((await response.json()) as InstanceLike[]) : [];
+      }
+    },
+    STATUS,
+    /lookup resolved after a 503: check the status/,
+  ),
+  mutant(
+    "ignores the HTTP status of its registration",
+    class extends SmallAdapter {
+      override async register(self: ServiceInstance) {
+        await fetch(`http://127.0.0.1:${this.options.port}`, { method: "PUT", body: JSON.stringify(self) });
+      }
+    },
+    STATUS,
+    /announce resolved after a 503: check the status/,
+  ),
   mutant(
     "keeps a session that has expired",
     class extends SmallAdapter {

@@ -52,12 +52,18 @@ export const announcing = group("announcing", (it) => {
     const self = { ...context.instance(1), host: "fd00:77::9" };
     // A malformed record without others would be a failure.
     await context.addBaseline();
-    await announce(context, self);
-    const found = await (await context.create()).lookup();
+    const announcement = await announce(context, self);
+    const observer = await context.create();
+    const found = await observer.lookup();
     check(
       find(found, self),
       `fd00:77::9 was announced and ${show(found)} is listed: write brackets only where the mechanism needs them, ` +
         "and remove them when reading.",
+    );
+    await withdraw(context, announcement);
+    check(
+      !find(await observer.lookup(), self),
+      "fd00:77::9 is listed after its withdrawal: remove the key that you wrote.",
     );
   });
 

@@ -1,4 +1,5 @@
 import { DISCOVERY_ERROR_CODES, type DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { behindFailingGateway } from "../../proxy/failing-gateway.js";
 import { check, fail, outcome, show, showError, timeOut } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
@@ -6,6 +7,8 @@ const NOT_EMPTY = "a failure is not an empty listing: throw a DiscoveryError";
 const ONE_SESSION =
   "a subscription is one session: if the registry is unavailable, throw and leave retries to supervise, " +
   "and detect silent connections";
+/** A client that retries by itself may take longer to fail, in milliseconds. One that ignores an error does not. */
+const IGNORING_MS = 500;
 
 /** How an adapter reports an unavailable registry. */
 export const failures = group("failures", (it) => {
@@ -25,6 +28,25 @@ export const failures = group("failures", (it) => {
       discovery.lookup(),
       "throw instead of returning a cache; the node keeps its last listing itself",
     );
+  });
+
+  it("an HTTP status of 503 counts as an outage", ["door"], async (context) => {
+    const discovery = await context.createWithBaseline();
+    const [lookup, announce] = await behindFailingGateway(context.door, () => {
+      const announcing = discovery.announce?.(context.instance(1));
+      return Promise.all([outcome(discovery.lookup(), IGNORING_MS), announcing && outcome(announcing, IGNORING_MS)]);
+    });
+    for (const [way, result] of Object.entries({ lookup, announce })) {
+      check(
+        result?.state !== "fulfilled",
+        `${way} resolved after a 503: check the status of each response, and throw.`,
+      );
+      if (result?.state !== "rejected") continue;
+      check(
+        isDiscoveryError(result.reason) && result.reason.retryable,
+        `${way} threw ${showError(result.reason)} after a 503: use code UNAVAILABLE, so that callers retry.`,
+      );
+    }
   });
 
   it("a new subscription fails while the backend is unavailable", ["unavailability"], async (context) => {
