@@ -150,6 +150,7 @@ export const announcing: readonly BrokenAdapter[] = [
     rejectedBy: "a withdrawn instance is no longer listed",
     says: /withdrawing removes the instance from the registry/,
     also: [
+      "an announced IPv6 address is listed unchanged",
       "instances without ids that share a host or a port are announced apart",
       "one discovery can announce two instances",
       "an announcement can be withdrawn repeatedly, even concurrently",
@@ -209,6 +210,7 @@ export const announcing: readonly BrokenAdapter[] = [
     rejectedBy: "a renewal in flight does not register a withdrawn instance again",
     says: /was withdrawn while the registry did not answer/,
     also: [
+      "an announced IPv6 address is listed unchanged",
       "instances without ids that share a host or a port are announced apart",
       "a withdrawn instance is no longer listed",
       "a withdrawn instance stays unlisted",

@@ -159,7 +159,7 @@ export const listings: readonly BrokenAdapter[] = [
     })),
     rejectedBy: "an IPv6 address is listed without brackets",
     says: /was listed as "\[fd00:77::1\]": leave brackets to formatEndpoint.*without\.ipv6/,
-    also: ["an announced IPv6 address is listed unchanged"],
+    also: ["a removed IPv6 address is no longer listed", "an announced IPv6 address is listed unchanged"],
   },
   {
     that: "fails because of one malformed record",

@@ -57,6 +57,7 @@ export const lookups: readonly BrokenAdapter[] = [
     rejectedBy: "a lookup does not return an outdated listing",
     says: /a second lookup returned .*: ask the registry each time/,
     also: [
+      "an announced IPv6 address is listed unchanged",
       "a lookup does not return an earlier listing during an outage",
       "instances without ids that share a host or a port are announced apart",
       "an announced instance is registered again after the registry lost it",
@@ -93,6 +94,7 @@ export const lookups: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a lookup does not affect a subscription",
     says: /a lookup must not release or replace what a subscription uses/,
+    also: ["an endpoint stays listed while one of its two records remains"],
   },
   {
     that: "does not check whether a lookup's signal is already aborted",
