@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { anyCharacter } from "../../../packages/core/test/support/any-character.js";
-import { prefixEnd } from "../src/api/messages.js";
+import { decodeLease, prefixEnd } from "../src/api/messages.js";
 
 function isInRange(key: string, start: string): boolean {
   const bytes = Buffer.from(key);
@@ -32,4 +32,9 @@ describe("key ranges", () => {
       expect(isInRange(key, "rollcall/orders/")).toBe(false);
     },
   );
+});
+
+it("the TTL -1, with which the gRPC proxy responds for an unknown lease, counts as expired", () => {
+  const minusOne = [...Array(9).fill(0xff), 0x01];
+  expect(decodeLease(Uint8Array.of(0x10, 7, 0x18, ...minusOne))).toEqual({ id: 7, ttl: 0 });
 });
