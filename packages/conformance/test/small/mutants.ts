@@ -210,8 +210,11 @@ export const mutants: readonly Mutant[] = [
     class extends SmallAdapter {
       #last: InstanceLike[] | undefined;
       override async lookup(request: SessionRequest) {
-        this.#last = await super.lookup(request).catch((error) => this.#last ?? Promise.reject(error));
-        return this.#last;
+        const listing: InstanceLike[] = await super
+          .lookup(request)
+          .catch((error) => this.#last ?? Promise.reject(error));
+        this.#last = listing;
+        return listing;
       }
     },
     "a lookup does not return an earlier listing during an outage",
