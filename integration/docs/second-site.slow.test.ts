@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { consulDiscovery } from "@rollcall/consul";
 import { announceServer, type Balancer } from "@rollcall/core/traffic";
@@ -8,22 +9,25 @@ import { ConsulServer } from "../harness/servers/consul.ts";
 import type { Program } from "../harness/servers/find-program.ts";
 import { exampleModule } from "./support/example-module.ts";
 
-async function startSite(variable: string) {
+async function startSite() {
   const registry = await ConsulServer.start(consul as Program);
   onTestFinished(() => registry[Symbol.asyncDispose]());
-  vi.stubEnv(variable, registry.url);
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const announced = await announceServer(server, consulDiscovery({ service: "orders", url: registry.url }), {
     drainMs: 0,
   });
   onTestFinished(announced.stop);
-  return announced;
+  return { announced, url: registry.url };
 }
 
 it.skipIf(!consul)("the guide's second site gets calls only while the first one has no ready server", async () => {
-  const [first, second] = await Promise.all([startSite("CONSUL_HTTP_ADDR"), startSite("SECOND_CONSUL")]);
-  const { orders }: { orders: Balancer } = await import(exampleModule("discovery/without-a-cluster", "// sites.ts"));
+  const [here, there] = await Promise.all([startSite(), startSite()]);
+  const [first, second] = [here.announced, there.announced];
+  vi.stubEnv("CONSUL_HTTP_ADDR", here.url);
+  const module = exampleModule("discovery/without-a-cluster", "// sites.ts");
+  writeFileSync(module, readFileSync(module, "utf8").replace(/https:[^"]*/, there.url));
+  const { orders }: { orders: Balancer } = await import(module);
   using _ = orders;
   const called = async () => [
     ...new Set(await Promise.all([1, 2, 3, 4].map(() => orders.call(async ({ port }) => port)))),
