@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { Agent, createServer, get, type IncomingMessage, type RequestListener, type Server } from "node:http";
+import { createServer as createHttp2Server } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -121,6 +122,27 @@ describe("a server whose registry is away", () => {
     expect([acme.listed, acme.clock.pending]).toEqual([undefined, 0]);
   });
 
+  it("is not listed on loopback if the registry then turns out to be on another machine", async () => {
+    const hints: { host?: string; registryHosts?: string[] } = {};
+    const acme = registry(hints);
+    acme.outage = new DiscoveryError("UNAVAILABLE", "acme: refused");
+    await acme.announce(await listening());
+    [acme.outage, hints.registryHosts] = [undefined, ["10.0.0.1"]];
+    await expect
+      .poll(() => acme.clock.advance(30_000).then(() => acme.report.mock.lastCall?.[0].code))
+      .toBe("MISCONFIGURED");
+    expect(acme.listed).toBeUndefined();
+  });
+
+  it("tries no more when its discovery has been disposed", async () => {
+    const acme = registry();
+    acme.outage = new DiscoveryError("UNAVAILABLE", "acme: refused");
+    await acme.announce(await listening(), { host: "127.0.0.1" });
+    await acme.discovery[Symbol.asyncDispose]();
+    await acme.clock.advance(60_000);
+    expect(acme.clock.pending).toBe(0);
+  });
+
   it("fails its start with a wrong password, and tries no more", async () => {
     const acme = registry();
     acme.outage = new DiscoveryError("UNAUTHENTICATED", "acme: wrong password");
@@ -161,6 +183,14 @@ describe("the stop of a server", () => {
     expect(acme.clock.now() - begunAt).toBe(6_500);
     await acme.clock.advance(10_000);
     await Promise.all([stopped, cut]);
+  });
+
+  it("does not turn on the compatibility layer of an HTTP/2 server that uses streams", async () => {
+    const [server, acme] = [createHttp2Server().listen(0, "127.0.0.1"), registry()];
+    const stopped = (await announceServer(server, acme.discovery, { clock: acme.clock })).stop();
+    expect(server.listenerCount("request")).toBe(0);
+    await acme.clock.advance(1_500);
+    await stopped;
   });
 
   it("is not needed if the program closes the server itself", async () => {
