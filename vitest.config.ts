@@ -128,7 +128,7 @@ export default defineConfig({
       name: "decorators",
       enforce: "pre",
       transform: (code, id) =>
-        id.endsWith(".decorated.ts") ? transform(code, { loader: "ts", target: "node22", sourcemap: true }) : undefined,
+        id.endsWith(".decorated.ts") ? transform(code, { loader: "ts", target: "node26", sourcemap: true }) : undefined,
     },
   ],
   test: {

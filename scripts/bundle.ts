@@ -32,7 +32,7 @@ for (const pkg of workspacePackages()) {
     splitting: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     packages: "external",
     legalComments: "none",
     sourcemap: true,

@@ -32,7 +32,7 @@ await build({
   outdir: ".",
   outExtension: { ".js": ".cjs" },
   format: "cjs",
-  target: "node22",
+  target: "node26",
   // Every installation contains the twins, and few load them. Stack traces keep their names.
   minify: true,
   keepNames: true,

@@ -53,15 +53,13 @@ jobs:
       - run: .github/prepare-debian.sh
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 20
+          node-version: 26
           cache: npm
           cache-dependency-path: "**/package-lock.json"
-      - name: Install npm 11, because Node.js 20 comes with npm 10
-        run: npm install --global npm@11
       # Consul, CoreDNS and the newest etcd and NATS are built from source.
       - uses: actions/setup-go@4a3601121dd01d1626a1e23e37211e3254c1c06c # v6.4.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache: false
       - name: Install micromamba, which fetches MongoDB, MySQL, Nomad, Kubernetes and actionlint
         run: |
@@ -86,7 +84,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
           cache-dependency-path: "**/package-lock.json"
       - run: npm ci

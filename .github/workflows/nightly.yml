@@ -33,7 +33,7 @@ jobs:
       - run: .github/prepare-debian.sh
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 20
+          node-version: 26
       - run: npm install --global npm@11
       - run: npm ci
       - run: npm run soak -- --minutes 10

@@ -32,7 +32,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 24.20.0
+          node-version: 26.15.1
           package-manager-cache: false
       - run: npm ci --ignore-scripts
       - run: npm ci --ignore-scripts --prefix docs
@@ -69,7 +69,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@48b55a011bda9f5d6aeb4c2d9c7362e8dae4041e # v6.4.0
         with:
-          node-version: 24.20.0
+          node-version: 26.15.1
           package-manager-cache: false
       # Outside the clone, so that no file of the other job replaces a script.
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1

@@ -15,7 +15,7 @@ function withParameterTypes(code: string): string {
 
 async function startCompiled(file: string, source: string) {
   const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
-  const { code } = await transform(source, { loader: "ts", target: "node22", tsconfigRaw });
+  const { code } = await transform(source, { loader: "ts", target: "node26", tsconfigRaw });
   writeFileSync(file, code);
   return startProgram(file);
 }

@@ -63,5 +63,5 @@ it("the program with actors prints the output that the page shows for the third 
   const others = ports.slice(0, 2).map((port) => startProgram(file, { args: [String(port)] }));
   await Promise.all(others.map((program) => program.nextLine()));
   const third = startProgram(file, { args: [String(ports[2])] });
-  expect((await read(third, 3)).sort()).toEqual(shown("$ npx node greet.mts", ports).slice(1).sort());
+  expect((await read(third, 3)).sort()).toEqual(shown("$ node greet.mts", ports).slice(1).sort());
 });

@@ -21,7 +21,7 @@ it("the cart of the README keeps its items through kill -9, and prints what the 
     exampleWith("class Cart").replace("settings.backend", `settings.node.port = ${await freePort()}; settings.backend`),
   );
   const cwd = temporaryFolder("cart", onTestFinished);
-  const runs = [...page.matchAll(/^\$ npx node cart\.mts (\w+)\n(.*\n)Killed$/gm)];
+  const runs = [...page.matchAll(/^\$ node cart\.mts (\w+)\n(.*\n)Killed$/gm)];
   expect(runs).toHaveLength(2);
   for (const [, item = "", shown] of runs) {
     const program = startProgram(file, { args: [item], cwd });

@@ -117,11 +117,11 @@ function firstProgram(adapter: string): string {
   return code.replace(/settings\.discovery = .*/, () => line).replaceAll("static", adapter);
 }
 
-/** The README's first `text` block: the arguments of two `$ npx node` commands, and the lines that it shows. */
+/** The README's first `text` block: the arguments of two `$ node` commands, and the lines that it shows. */
 function firstTranscript(): { commands: string[][]; printed: string[] } {
   const lines = (/^```text\n([\s\S]*?)^```/m.exec(README)?.[1] ?? "").split("\n").filter((line) => line !== "");
   const typed = lines
-    .flatMap((line) => /^\$ npx node ([^#&]+)/.exec(line)?.[1]?.trim() ?? [])
+    .flatMap((line) => /^\$ node ([^#&]+)/.exec(line)?.[1]?.trim() ?? [])
     .map((line) => line.split(" "));
   const [first = ["hello.mts"], second = first] = typed;
   return { commands: [first, second], printed: lines.filter((line) => !line.startsWith("$")).map(withoutNumbers) };

@@ -60,10 +60,10 @@ describe.skipIf(process.platform !== "linux")("with the newest tools", () => {
     expect(versions).toBe(latest);
   });
 
-  it("the tutorial passes its test, and its type check with the types of Node.js 22 up to the newest", async () => {
+  it("the tutorial passes its test, and its type check with the types of Node.js 26 up to the newest", async () => {
     const terminal = await beginTutorial("postgres");
     expect(await terminal.type(commandIn(TUTORIAL, /node --test/))).toContain("pass 1");
-    for (const version of ["latest", "24", "22"]) {
+    for (const version of ["latest", "26"]) {
       await terminal.type(`npm install --save-dev typescript @types/node@${version}`);
       expect(await terminal.type(commandIn(TUTORIAL, /npx tsc [^`]+/)), version).toBe("");
     }
@@ -116,8 +116,8 @@ describe.skipIf(process.platform !== "linux")("with the newest tools", () => {
 
   it("a project gets a Node.js of its own as installing.md says", async () => {
     const terminal = newTerminal();
-    await terminal.type(commandIn(INSTALLING, /^npm pkg set[^`]+node@24/m));
-    expect(await terminal.type("npx node --version")).toMatch(/^v24\./);
+    await terminal.type(commandIn(INSTALLING, /^npm pkg set[^`]+node@26/m));
+    expect(await terminal.type("npx node --version")).toMatch(/^v26\./);
   });
 
   it("the install from a Git URL gives the command rollcall", { timeout: FROM_GIT_MS }, async () => {

@@ -3,8 +3,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { install } from "./npm.ts";
 
-/** The first release on npm for each platform in which `require` loads ES modules without a flag. */
-const OLDEST: Readonly<Record<string, string>> = { "linux-x64": "22.12.0", "linux-arm64": "22.13.1" };
+const OLDEST = "26.0.0";
+/** The platforms for which npm has Node.js, and on which these tests run. */
+const PLATFORMS = ["linux-x64", "linux-arm64"];
 
 export interface NodeVersion {
   readonly version: string;
@@ -16,11 +17,10 @@ export interface NodeVersion {
 export async function nodeVersions(folder: string): Promise<NodeVersion[]> {
   const platform = `${process.platform}-${process.arch}`;
   const current = { version: process.version, program: process.execPath };
-  const oldest = OLDEST[platform];
-  if (oldest === undefined) return [current];
+  if (!PLATFORMS.includes(platform)) return [current];
 
   const name = `node-${platform}`;
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies: { [name]: oldest } }));
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies: { [name]: OLDEST } }));
   await install(folder);
   const program = join(folder, "node_modules", name, "bin/node");
   return [{ version: execFileSync(program, ["--version"], { encoding: "utf8" }).trim(), program }, current];

@@ -104,7 +104,7 @@ describe("a program of two nodes", () => {
     consumer.write("cluster.mts", readFileSync(new URL("programs/cluster.mts", import.meta.url), "utf8"));
     await consumer.typeCheck();
     for (const { version, program } of nodes) {
-      const printed = await consumer.run(program, "--experimental-strip-types", "cluster.mts");
+      const printed = await consumer.run(program, "cluster.mts");
       expect(printed, `under ${version}`).toBe("2 up\nHello, you\n");
     }
   });

@@ -33,7 +33,7 @@ describe.each(PACKED)("the source maps of $manifest.name", (pkg) => {
       expect(sourceRoot, file).toBe("");
       for (const [index, source] of sources.entries()) {
         expect(source, file).toMatch(/^\.\.\//);
-        const path = join(pkg.folder, dirname(file), source);
+        const path = join(pkg.folder, dirname(file), String(source));
         if (path === join(GENERATED)) continue;
         expect(sourcesContent?.[index], path).toBe(readFileSync(join(REPOSITORY, path), "utf8"));
       }

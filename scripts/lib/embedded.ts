@@ -40,7 +40,7 @@ export async function buildSqliteThread(): Promise<void> {
     write: false,
     format: "cjs",
     platform: "node",
-    target: "node22",
+    target: "node26",
     logLevel: "warning",
   });
   const [{ text = "" } = {}] = outputFiles;

@@ -58,8 +58,8 @@ export function checkExamples(
 
 const COMPILER_OPTIONS = {
   module: "nodenext",
-  target: "es2023",
-  lib: ["es2023", "esnext.disposable"],
+  target: "es2026",
+  lib: ["es2026", "esnext.disposable"],
   types: ["node"],
   strict: true,
   exactOptionalPropertyTypes: true,

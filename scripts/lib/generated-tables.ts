@@ -48,7 +48,7 @@ async function tablesInCode(): Promise<typeof import("./tables-in-code.ts")> {
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     logLevel: "warning",
     plugins: [fromSources()],
     banner: { js: WITH_REQUIRE },

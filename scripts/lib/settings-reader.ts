@@ -1,4 +1,4 @@
-import { isPropertySignatureDeclaration, isSetAccessorDeclaration } from "typescript/unstable/ast/is";
+import { isPropertySignatureDeclaration, isSetAccessorDeclaration } from "typescript/ast/is";
 import {
   API,
   type Checker,
@@ -8,7 +8,7 @@ import {
   SymbolFlags,
   type Type,
   TypeFlags,
-} from "typescript/unstable/sync";
+} from "typescript/sync";
 
 /** A value that users set. */
 export interface Setting {
@@ -53,7 +53,7 @@ export class SettingsReader implements Disposable {
 
   /** @param tsconfig absolute path of the project that contains the modules */
   constructor(tsconfig: string) {
-    const project = this.#api.updateSnapshot({ openProjects: [tsconfig] }).getProject(tsconfig);
+    const project = this.#api.createSnapshot({ openProjects: [tsconfig] }).getConfiguredProject(tsconfig);
     if (project === undefined) throw new Error(`The compiler cannot open ${tsconfig}.`);
     this.#project = project;
     this.#checker = project.checker;

@@ -50,7 +50,7 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
       { Verb: "lock", Key: keyOf(key), Value, Session },
     ];
     const Key = recordOf(key);
-    for (let stored = await entryOf(Key, signal); ; ) {
+    for (let stored = await entryOf(Key, signal); ;) {
       const timeMs = wallTime(clock);
       const token = nextToken(timeMs, stored?.Flags);
       const Index = stored?.ModifyIndex ?? 0;

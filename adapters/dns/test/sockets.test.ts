@@ -114,7 +114,7 @@ describe("on real sockets", () => {
     const tcp = createServer((socket) => {
       socket.setNoDelay(true);
       socket.on("error", () => {});
-      socket.once("data", async (bytes) => {
+      socket.once("data", async (bytes: Buffer) => {
         const query = readQuery(bytes.subarray(2));
         const framed = answers.flatMap((answer) => {
           const length = Buffer.alloc(2);

@@ -37,7 +37,7 @@ export function etcdLease(options: EtcdLeaseOptions): DefinedLease {
     connection.enter(handle);
     started(handle);
     await etcd.grant(handle, ttlMs / 1000);
-    for (let since = 0; ; ) {
+    for (let since = 0; ;) {
       signal.throwIfAborted();
       const timeMs = wallTime(clock);
       const token = nextToken(timeMs, Number(stored?.value) || 0);

@@ -1,5 +1,5 @@
 import { seededRandom } from "@rollcall/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { AnnouncedService } from "../src/announce/announced-service.js";
 import { Browser } from "../src/browse/browser.js";

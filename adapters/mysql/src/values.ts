@@ -82,7 +82,7 @@ function partsOf(value: string): string[] {
   const encoder = new TextEncoder();
   const column = new Uint8Array(PART_BYTES);
   const parts: string[] = [];
-  for (let rest = value; rest !== "" || !Number.isInteger(Math.log2(parts.length)); ) {
+  for (let rest = value; rest !== "" || !Number.isInteger(Math.log2(parts.length));) {
     const { read } = encoder.encodeInto(rest, column);
     parts.push(rest.slice(0, read));
     rest = rest.slice(read);

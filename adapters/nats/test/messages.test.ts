@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { anyCharacter } from "../../../packages/core/test/support/any-character.js";
 import { decodeAlive, decodeBye, encodeAlive, encodeBye, MAX_MESSAGE_BYTES } from "../src/wire/messages.js";

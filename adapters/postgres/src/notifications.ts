@@ -53,8 +53,8 @@ export function notifications(
 
 /** Counts a subscription on the client of the application. Returns the function that ends it. */
 function share(session: Session, subject: Subject): () => void {
-  const subjects = listeners.get(session.client) ?? new Set();
-  listeners.set(session.client, subjects.add(subject));
+  const subjects = listeners.getOrInsertComputed(session.client, () => new Set());
+  subjects.add(subject);
   return () => {
     subjects.delete(subject);
     if ([...subjects].some(({ channel }) => channel === subject.channel)) return;

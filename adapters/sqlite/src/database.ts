@@ -68,11 +68,10 @@ export class Database {
   }
 
   #start(): Thread {
-    // The thread needs none of the modules that the process preloads. Only Node.js 22.12 needs the flag for SQLite.
-    const execArgv = ["--no-warnings", ...(process.version.startsWith("v22.12.") ? ["--experimental-sqlite"] : [])];
     const { port1: requests, port2 } = new MessageChannel();
     const workerData: ThreadData = { ...this.#data, requests: port2, startedAt: process.uptime() };
-    const worker = new Worker(threadText(), { eval: true, workerData, transferList: [port2], execArgv, env: {} });
+    // The thread needs none of the modules that the process preloads.
+    const worker = new Worker(threadText(), { eval: true, workerData, transferList: [port2], execArgv: [], env: {} });
     let problem: Problem = { message: "its thread has ended" };
     worker.on("message", (response: Notice | Response | Warning) => {
       if (response === "CREATED") {

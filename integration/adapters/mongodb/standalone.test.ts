@@ -199,7 +199,7 @@ describe.skipIf(!mongodb)("mongodbStore", () => {
     const expected = keys.flatMap((key, at) => timesOf(at).map((at) => ({ key, at }))).sort((a, b) => a.at - b.at);
     for (const limit of [1, 2, 4]) {
       const all: DueAlarm[] = [];
-      for (let length = -1; length < all.length && all.length <= expected.length; ) {
+      for (let length = -1; length < all.length && all.length <= expected.length;) {
         length = all.length;
         all.push(...(await store.due({ collection, shards: [0], until: 7, limit, after: all.at(-1) })));
       }

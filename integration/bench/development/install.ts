@@ -6,7 +6,7 @@ import { run } from "../../harness/servers/run.ts";
 const PACKAGES = [
   ...["@nestjs/cli@12", "@nestjs/common@12", "@nestjs/core@12", "@nestjs/platform-express@12", "rxjs@7"],
   ...["next@16", "react@19", "react-dom@19", "@types/react@19"],
-  ...["nodemon@3", "tsx@4", "vite@8", "typescript@5", "@types/node@24"],
+  ...["nodemon@3", "tsx@4", "vite@8", "typescript@5", "@types/node@26"],
   ...["reflect-metadata@0.2", "tsyringe@4"],
 ];
 

@@ -101,7 +101,7 @@ class Load {
       isOver = true;
     });
     const begun = performance.now();
-    for (let made = 0; !isOver; ) {
+    for (let made = 0; !isOver;) {
       for (const due = ((performance.now() - begun) / 1_000) * this.#rate; made < due; made++) {
         const [key, add] = this.#counters[made % KEYS] as CounterCall;
         make(logs.keys, key, add);

@@ -63,7 +63,7 @@ export async function play(scenario: Scenario, options: grpc.ChannelOptions, cal
     for (const { listed, state } of servers) if (listed === "withdrawn") state.fails = 1;
   };
   const made: Promise<number>[] = [];
-  for (const begunAt = performance.now(); made.length < calls; ) {
+  for (const begunAt = performance.now(); made.length < calls;) {
     if (made.length === Math.floor(calls / 3)) void scaleDown();
     const sentAt = performance.now();
     made.push(ask(client).then(() => performance.now() - sentAt));

@@ -14,7 +14,7 @@ let last: Promise<number> | undefined;
 const call: Call = (order) => broker.call<number, Order>("orders.place", order);
 
 export async function start(nodeID: string, urls: string[], isWorker: boolean): Promise<void> {
-  const options = { udpDiscovery: false, urls };
+  const options = { udpDiscovery: false, urls: urls.join(",") };
   broker = new ServiceBroker({ nodeID, logger: false, transporter: { type: "TCP", options } });
   if (isWorker) broker.createService({ name: "orders", actions: { place } });
   await broker.start();

@@ -172,7 +172,7 @@ async function bytesLeftBy(start: Start, names: number): Promise<number> {
   await clock.advance(5_000);
   let started = 0;
   const heapAfter = async (starts: number) => {
-    for (const end = started + starts; started < end; ) {
+    for (const end = started + starts; started < end;) {
       const batch = Array.from({ length: AT_ONCE }, () => `name-${started++ % names}`);
       const stops = await clock.settle(Promise.all(batch.flatMap((name) => nodes.map((node) => start(node, name)))));
       await clock.advance(200);

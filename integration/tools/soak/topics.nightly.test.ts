@@ -34,7 +34,7 @@ describe.skipIf(namespaces === undefined)("topics between processes that fail", 
     };
     await expect.poll(isBalanced).toBe(true);
     const killed: string[] = [];
-    for (const end = performance.now() + SECONDS * 1_000; performance.now() < end; ) {
+    for (const end = performance.now() + SECONDS * 1_000; performance.now() < end;) {
       const machine = MACHINES[Math.floor(random() * MACHINES.length)] as number;
       const program = running.get(machine) as NodeProcess<Account>;
       const account = program.events("account").at(-1);

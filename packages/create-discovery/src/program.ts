@@ -74,9 +74,9 @@ Then replace the requests in src/, and the small registry test/registry.js, whic
 /** npm scripts prefer a Node.js that is installed in the project. */
 function installation(): string {
   const { node } = process.versions;
-  if (node.localeCompare("22.12", "en", { numeric: true }) >= 0) return "npm install";
-  return `# The project needs Node.js 22.12 or newer, and this is ${node}. The next line adds one to the project.
-  npm install --save-dev node@24`;
+  if (Number.parseInt(node, 10) >= 26) return "npm install";
+  return `# The project needs Node.js 26 or newer, and this is ${node}. The next line adds one to the project.
+  npm install --save-dev node@26`;
 }
 
 function readArguments(args: readonly string[]) {

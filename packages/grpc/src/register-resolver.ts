@@ -65,8 +65,7 @@ export function registerResolver(
       [name, { watch: new ServiceWatch(source, rules), rules: { ...rules, name: source.name } }] as const,
   );
 
-  const known = registered.get(grpc.Metadata) ?? new Map<string, Service>();
-  registered.set(grpc.Metadata, known);
+  const known = registered.getOrInsertComputed(grpc.Metadata, () => new Map<string, Service>());
   for (const [name, service] of added) known.set(name, service);
   registerPolicy(grpc);
   // The type of a resolver differs between the versions of grpc-js.

@@ -63,7 +63,7 @@ it("a node keeps nothing for a flood of keys whose entities it has passivated", 
   const parsers = entities(system).host("parser", { actor: Parser, maxLive: 50 });
   let next = 0;
   const flood = async (keys: number) => {
-    for (const end = next + keys; next < end; )
+    for (const end = next + keys; next < end;)
       await world.clock.settle(Promise.all(Array.from({ length: 20 }, () => parsers.get(`${next++}`).parse(""))));
   };
   await flood(5_000);

@@ -6,7 +6,7 @@ function timesOf(expression: string, timezone: string, from: string, count: numb
   const start = Date.parse(from);
   const times = new CronTimes("job", expression, timezone, start);
   const found: string[] = [];
-  for (let at: number | undefined = start; found.length < count; ) {
+  for (let at: number | undefined = start; found.length < count;) {
     at = times.after(at);
     if (at === undefined) break;
     found.push(new Date(at).toISOString().slice(0, 16));

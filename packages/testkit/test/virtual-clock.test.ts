@@ -1,5 +1,5 @@
 import { sleep } from "@rollcall/core";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../src/virtual-clock.js";
 

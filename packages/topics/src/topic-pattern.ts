@@ -8,8 +8,7 @@ import { checkPattern, type TopicOptions, validator } from "./topic-options.js";
 
 /** What the subscriber of a pattern gets. `topic` is the name under which the value was published. */
 export type PatternEvent<T> =
-  | { readonly kind: "message"; readonly topic: string; readonly value: T; readonly from: string }
-  | Gap;
+  { readonly kind: "message"; readonly topic: string; readonly value: T; readonly from: string } | Gap;
 
 /** Events on the topics that match a pattern, for one loop. Leaving the loop ends the subscription. */
 export interface PatternSubscription<T> extends AsyncIterable<PatternEvent<T>>, AsyncDisposable {

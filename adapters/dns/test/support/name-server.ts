@@ -71,7 +71,7 @@ export class NameServer implements AsyncDisposable {
     socket.on("error", () => {});
     socket.on("close", () => this.#connections.delete(socket));
     let received: Buffer = Buffer.alloc(0);
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]);
       if (received.length < 2 || received.length < 2 + received.readUInt16BE()) return;
       this.#do(received.subarray(2), "tcp", (answer) => {

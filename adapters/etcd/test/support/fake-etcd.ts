@@ -85,7 +85,9 @@ export class FakeEtcd {
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
     const fake = new FakeEtcd((server.address() as AddressInfo).port, sessions);
-    server.on("stream", (stream, headers) => fake.#serve(stream, String(headers[":path"]), headers.token));
+    server.on("stream", (stream, headers) =>
+      fake.#serve(stream as ServerHttp2Stream, String(headers[":path"]), headers.token),
+    );
     onTestFinished(() => {
       for (const session of sessions) session.destroy();
       server.close();

@@ -45,7 +45,7 @@ export async function keys(requests: Requests, query: KeysQuery, options: ReadOp
 /** Jumps from one collection to the next in the index, instead of reading all records. */
 export async function collections(requests: Requests, options: ReadOptions): Promise<string[]> {
   const names: string[] = [];
-  for (let collection = ""; ; ) {
+  for (let collection = ""; ;) {
     const first = [{ $match: { _id: { $gt: { collection } } } }, { $sort: { _id: 1 } }, { $limit: 1 }];
     const [found] = await requests.aggregate([...first, { $project: { _id: 1 } }], options);
     if (found === undefined) return names;

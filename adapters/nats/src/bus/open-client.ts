@@ -35,13 +35,13 @@ export async function openClient(
 ): Promise<OpenedClient> {
   signal.throwIfAborted();
   const attempt: Attempt = { sockets: new Set() };
-  const end = new AbortController();
+  let hasFailed = false;
   const note = (message: unknown) => {
     const { socket } = message as { readonly socket: Socket };
     if (attempts.getStore() !== attempt) return;
     attempt.sockets.add(socket);
     // In the next tick, because Node.js connects the socket after this call.
-    if (end.signal.aborted) process.nextTick(() => socket.destroy());
+    if (hasFailed) process.nextTick(() => socket.destroy());
   };
   const explain = (message: unknown) => {
     if (attempts.getStore() === attempt) attempt.reason = (message as { readonly error: unknown }).error;
@@ -49,9 +49,7 @@ export async function openClient(
   const destroy = () => {
     for (const socket of attempt.sockets) socket.destroy(isWebSocket(options.servers) ? closed(socket) : undefined);
   };
-  // Before Node.js 24, sockets that start with TLS are not reported. They accept a signal, which the client passes on
-  // with the other options. That of a WebSocket is reported when it has connected.
-  const tls = options.tls && { tls: { ...options.tls, signal: end.signal } };
+  // The socket of a WebSocket is reported when it has connected.
   const listeners = Object.entries({
     "net.client.socket": note,
     "undici:client:connected": note,
@@ -60,7 +58,7 @@ export async function openClient(
   for (const [channel, listener] of listeners) subscribe(channel, listener);
   const open = isWebSocket(options.servers) ? connectWebSocket : connect;
   const connecting = attempts
-    .run(attempt, () => open({ ...options, ...tls }))
+    .run(attempt, () => open(options))
     .finally(() => {
       for (const [channel, listener] of listeners) unsubscribe(channel, listener);
     });
@@ -75,7 +73,7 @@ export async function openClient(
     return { client, close };
   } catch (error) {
     const { reason = error } = attempt;
-    end.abort();
+    hasFailed = true;
     destroy();
     // The connection may have succeeded at the same moment.
     connecting.then(

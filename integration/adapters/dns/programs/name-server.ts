@@ -28,7 +28,7 @@ for (const address of addresses) {
   await new Promise<void>((bound) => socket.bind(PORT, address, bound));
   const server = createServer((connection) => {
     connection.on("error", () => {});
-    connection.on("data", (bytes) => connection.end(streamEncode(answer(bytes.subarray(2)).packet)));
+    connection.on("data", (bytes: Buffer) => connection.end(streamEncode(answer(bytes.subarray(2)).packet)));
   });
   await new Promise<void>((listening) => server.listen(PORT, address, listening));
 }

@@ -24,6 +24,6 @@ export const candidate: Candidate = {
 };
 
 function start(nodeID: string, urls: string): ServiceBroker {
-  const options = { udpDiscovery: false, urls: urls.split(",") };
+  const options = { udpDiscovery: false, urls };
   return new ServiceBroker({ nodeID, logger: false, transporter: { type: "TCP", options } });
 }

@@ -32,7 +32,7 @@ class Greeter extends DistributedActor.with("greet", "hold", "echo", "ask", "pid
 
   /** Blocks the process for this many milliseconds. */
   work(ms: number, _what?: unknown): void {
-    for (const end = performance.now() + ms; performance.now() < end; );
+    for (const end = performance.now() + ms; performance.now() < end;);
   }
 }
 

@@ -20,9 +20,7 @@ export interface Setup {
 }
 
 export type RoundEvent =
-  | { kind: "ready"; id: string }
-  | { kind: "message"; text: string }
-  | { kind: "warning"; text: string };
+  { kind: "ready"; id: string } | { kind: "message"; text: string } | { kind: "warning"; text: string };
 
 const { delayMs, httpPort, managementPort, peer } = readSetup<Setup>();
 const nodes: WeakRef<object>[] = [];

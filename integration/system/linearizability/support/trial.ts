@@ -148,7 +148,7 @@ async function createWorld(
 
 /** Gives the wallets the time to deliver their sends and to delete pages. The audit reports what is left. */
 async function waitForWallets({ other, server }: World, signal: AbortSignal): Promise<void> {
-  for (const end = performance.now() + IN_TIME_MS; performance.now() < end; ) {
+  for (const end = performance.now() + IN_TIME_MS; performance.now() < end;) {
     if (Object.values(auditWallets(await readWallets(server, other))).flat().length === 0) return;
     await sleep(500, undefined, { signal });
   }
@@ -156,7 +156,7 @@ async function waitForWallets({ other, server }: World, signal: AbortSignal): Pr
 
 /** Gives the alarms of the calls that were confirmed until then the time to fire. The audit reports those that do not. */
 async function waitForAlarms({ nodes, other, server }: World, dueAt: number, signal: AbortSignal): Promise<void> {
-  for (const end = performance.now() + IN_TIME_MS; performance.now() < end; ) {
+  for (const end = performance.now() + IN_TIME_MS; performance.now() < end;) {
     await sleep(500, undefined, { signal });
     const stored = await readStored(server, other);
     const isDue = ({ id, key, response }: Call) =>

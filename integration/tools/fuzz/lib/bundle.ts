@@ -23,7 +23,7 @@ export async function bundleSearch(module: string, covers: readonly string[], ou
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     logLevel: "warning",
     plugins: [fromSources(), counting(covers)],
     banner: { js: WITH_REQUIRE },

@@ -60,7 +60,7 @@ export function watch(program: string, options: WatchOptions): Promise<Result> {
   const stop = () => state.stop();
   signal.addEventListener("abort", stop);
   worker.on("message", resolve);
-  worker.on("error", (error) => broken(error.stack ?? String(error)));
+  worker.on("error", (error: Error) => broken(error.stack ?? String(error)));
   worker.on("exit", (code) => broken(`The thread ended with code ${code}.`));
   return promise.finally(async () => {
     clearInterval(look);

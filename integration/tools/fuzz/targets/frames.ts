@@ -13,7 +13,7 @@ const input = (limit: number, cuts: readonly number[], ...frames: readonly strin
 /** A second, simple decoder: the frames, and the length that exceeds the limit, if there is one. */
 function readPlainly(stream: Buffer, limit: number): { readonly frames: string[]; readonly tooLong?: number } {
   const frames: string[] = [];
-  for (let at = 0; at + 4 <= stream.length; ) {
+  for (let at = 0; at + 4 <= stream.length;) {
     const length = stream.readUInt32BE(at);
     if (length > limit) return { frames, tooLong: length };
     if (at + 4 + length > stream.length) break;

@@ -84,7 +84,7 @@ async function bundle(entry: string, patches: readonly Patch[], outfile: string)
     bundle: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     logLevel: "warning",
     plugins: [fromSources(), ...patches.map(patching)],
     banner: { js: WITH_REQUIRE },

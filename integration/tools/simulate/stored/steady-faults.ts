@@ -84,7 +84,7 @@ export class SteadyFaults {
       world.plan.strategy === "leaseMajority" && sides[0]?.length === sides[1]?.length ? 30_000 : 15_000,
     );
     if (!keepsOneSide(world.plan.strategy)) return;
-    for (const until = world.now + DECISION_MS; areBothUp() && world.now < until; ) await clock.advance(1_000);
+    for (const until = world.now + DECISION_MS; areBothUp() && world.now < until;) await clock.advance(1_000);
     if (areBothUp()) world.violate(GUARANTEES.oneSide, `${hosts.join(" and ")} are both up`);
   }
 

@@ -89,7 +89,7 @@ export class StoredSteps {
     const since = world.now;
     const isComplete = ({ system: { cluster } }: MisbehavingNode) =>
       cluster.membership.withStatus("up").length === this.#size;
-    for (let agreedMs = 0; agreedMs < 3_000; ) {
+    for (let agreedMs = 0; agreedMs < 3_000;) {
       if (world.now - since > RECOVERY_MS) {
         world.violate(rule, `${world.active.filter(isComplete).length} of ${this.#size} nodes see all`);
         return false;

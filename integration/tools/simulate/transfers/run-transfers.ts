@@ -56,8 +56,7 @@ async function play({ check, seed }: Task, onTrace?: (line: string) => void, pro
   world.tell("the cluster rests");
   // A send that four faults in a row have interrupted pauses for up to 192 s: see docs/storage/alarms.md.
   const restMs = Math.max(RECEIPTS_MS, stored.backoffsEndAt() - clock.wallTime()) + PATIENCE_MS;
-  for (const until = world.now + restMs; world.now < until && audit.leftovers().length > 0; )
-    await clock.advance(5_000);
+  for (const until = world.now + restMs; world.now < until && audit.leftovers().length > 0;) await clock.advance(5_000);
   audit.checkAtRest();
   if (await steps.recover()) await program.checkAtRest();
   return played();

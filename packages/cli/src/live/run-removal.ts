@@ -57,7 +57,7 @@ async function find(session: LiveSession, named: OptionValues[string]) {
 
 /** Whether the member is gone in time. The server of a node that has left may be gone, too. */
 async function untilGone(session: LiveSession, client: ManagementClient, { isSelf, node }: MemberReport) {
-  for (const until = performance.now() + LEAVE_MS; performance.now() < until; ) {
+  for (const until = performance.now() + LEAVE_MS; performance.now() < until;) {
     try {
       const { members } = await client.get<MembersReport>("members");
       const status = members.find((member) => member.node === node)?.status;

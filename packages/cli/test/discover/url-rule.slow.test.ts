@@ -3,7 +3,7 @@ import { inspect } from "node:util";
 import { urlConformance } from "@rollcall/conformance";
 import { type AdapterDescription, isDiscoveryError } from "@rollcall/core";
 import { isAdapterDescription, parseUrl, schemeOf } from "@rollcall/core/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { runner } from "../../../conformance/test/support/vitest-runner.js";
 import { INCLUDED_ADAPTERS } from "../../src/command-line/included-adapters.js";

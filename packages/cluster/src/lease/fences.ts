@@ -92,7 +92,7 @@ export class Fences implements FenceSource {
     const { clock, key, lease, logger, random } = this.#context;
     const { signal } = this.#stopping;
     this.#isAsking = true;
-    for (let failures = 0; (this.#known < this.#needed || this.#raising.size > 0) && !signal.aborted; ) {
+    for (let failures = 0; (this.#known < this.#needed || this.#raising.size > 0) && !signal.aborted;) {
       const needed = this.#needed;
       const raising = [...this.#raising];
       try {

@@ -98,7 +98,7 @@ export class HttpTraffic {
     subscribe("http.server.response.finish", this.#responded);
   }
 
-  /** HTTP/2 has no such channels in Node.js 22. */
+  /** No channel reports the sessions of HTTP/2. */
   watchSessions(server: Server): void {
     server.on("session", (session: ServerHttp2Session) => {
       const { sessions } = this.#of(server);
@@ -278,7 +278,7 @@ export class HttpTraffic {
   }
 }
 
-type ServerSocket = Socket & { readonly server?: AnyServer; readonly _httpMessage?: ServerResponse | null };
+type ServerSocket = Socket & { readonly server?: AnyServer | null; readonly _httpMessage?: ServerResponse | null };
 
 /** Node.js has no documented way to list them. */
 function openSockets(): ServerSocket[] {

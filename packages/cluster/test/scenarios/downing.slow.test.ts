@@ -28,7 +28,7 @@ const hostsOf = (numbers: readonly number[]) => numbers.map((number) => `10.0.0.
 /** Members 1, 2 and so on, at rest. The lower the address, the older the member. */
 async function formInOrder(world: Simulation, count: number): Promise<ClusterSystem[]> {
   const systems: ClusterSystem[] = await world.form(2);
-  for (const [first] = systems; systems.length < count; ) {
+  for (const [first] = systems; systems.length < count;) {
     const newcomer = await world.start();
     await world.join([newcomer], first as ClusterSystem);
     systems.push(newcomer);

@@ -10,8 +10,7 @@ export type EntryCheck = (entry: unknown) => void;
 
 /** Reports fields that are one typing error away from a missing field. A `report` gets each message once. */
 export function spellingCheck(name: string, report: (problem: DiscoveryError) => void): EntryCheck {
-  const known = reported.get(report) ?? new Set();
-  reported.set(report, known);
+  const known = reported.getOrInsertComputed(report, () => new Set());
   const check = (place: unknown, fields: readonly string[]) => {
     if (typeof place !== "object" || place === null) return;
     for (const typed of Object.keys(place)) {

@@ -20,8 +20,7 @@ export function listingMerger(): (statuses: readonly SupervisionStatus[]) => Ins
       known ??= new Set(
         statuses.flatMap((each) => (each.state === "live" ? mentionedIn(each.listing) : [])).flatMap(uniqueKeysOf),
       );
-      const outdated = overruled.get(index) ?? new Set();
-      overruled.set(index, outdated);
+      const outdated = overruled.getOrInsertComputed(index, () => new Set());
       for (const each of mentionedIn(listing))
         if (uniqueKeysOf(each).some((key) => known?.has(key))) outdated.add(each);
       const remaining = (instances: Listing) => instances.filter((each) => !outdated.has(each));

@@ -74,7 +74,7 @@ export class CheckedWatch {
     const { checkMs, clock, random } = this.#context;
     // A tenth of jitter, because all nodes have seen the last change at the same time.
     const quietMs = checkMs * (1 - 0.1 * random());
-    for (let since = clock.now(); !signal.aborted; ) {
+    for (let since = clock.now(); !signal.aborted;) {
       const changes = this.#changes;
       const isQuiet = () => changes === this.#changes && !signal.aborted;
       await sleep(clock, Math.max(0, since + quietMs - clock.now()), signal);

@@ -121,7 +121,7 @@ export function keepRegistered(
       }
     };
     const keepRenewing = async () => {
-      for (let attempts = 0; !signal.aborted; ) {
+      for (let attempts = 0; !signal.aborted;) {
         const { renewMs = 5_000 } = steps;
         if (isLost) {
           // The jitter spreads the nodes, which all lose a restarted registry at once.

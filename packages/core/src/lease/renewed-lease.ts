@@ -146,7 +146,7 @@ export class RenewedLease<Handle> implements HeldLease {
     const intervalMs = ttlMs / RENEWALS_PER_TTL;
     const backoff = exponentialBackoff({ initialMs: intervalMs / 20, factor: 2, maxMs: intervalMs / 4, jitter: 0.5 });
     let nextAt = this.#startedAt + intervalMs * (1 - 0.1 * random());
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       await sleep(clock, nextAt - clock.now(), signal);
       if (signal.aborted) return;
       const startedAt = clock.now();

@@ -29,7 +29,7 @@ export async function repeatedCall<Result>(
   const unreachable = new Set<Upstream>();
   const isUntried = (each: Upstream) => !tried.has(each) && !unreachable.has(each);
   let upstream = upstreams.pick() as Upstream;
-  for (let left = attempts; ; ) {
+  for (let left = attempts; ;) {
     const end = upstreams.begin(upstream);
     try {
       const result = await work(targetOf(upstream));

@@ -21,7 +21,7 @@ export function readAuthority(authority: string): Pick<AdapterUrl, "servers" | "
 
 /** Turns `//a,nats://b` into `//a,b`. */
 export function withoutRepeatedScheme(text: string, scheme: string): string {
-  const [first = "", ...others] = text.split(new RegExp(`, *${scheme.replace(/[+.]/g, "\\$&")}://`, "i"));
+  const [first = "", ...others] = text.split(new RegExp(`, *${RegExp.escape(scheme)}://`, "i"));
   if (others.length === 0) return text;
   const loginOf = (entry: string) => /^(?:\/\/)?([^/]*@)/.exec(entry)?.[1] ?? "";
   if (others.some((entry) => !["", loginOf(first)].includes(loginOf(entry)))) throw differentLogins();

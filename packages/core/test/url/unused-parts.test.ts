@@ -7,7 +7,7 @@ import {
   unusedVariables,
 } from "@rollcall/core/adapter";
 import { parseUrl } from "@rollcall/core/internal";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { HIDDEN, testUrlForms, warningsOf } from "../support/url-forms.js";
 

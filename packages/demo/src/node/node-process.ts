@@ -15,7 +15,7 @@ process.on("SIGTERM", () => (node === undefined ? process.exit() : node.leave())
 process.on("message", (order: Order) => {
   if (order.kind === "start") void run(order);
   else if (order.kind === "explain") node?.explain();
-  else if (node === undefined) process.disconnect();
+  else if (node === undefined) process.disconnect?.();
   else node.leave();
 });
 

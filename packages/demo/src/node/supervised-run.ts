@@ -30,7 +30,7 @@ export async function runSupervised(plan: DiscoveryPlan, { run, leave, failed }:
   }
   process.off("disconnect", orphaned);
   // From here on, only a handle that was left open would keep the process alive.
-  if (process.connected) process.disconnect();
+  if (process.connected) process.disconnect?.();
   else removeFolder(plan);
 }
 

@@ -10,8 +10,8 @@ export function oldGenerationBytes(): number {
 }
 
 /**
- * The size of the old generation at which the process ends. V8 reports only the sum of both generations: on Node.js 24,
- * that is 256 MiB with `--max-old-space-size=64`. Without flags, the young generation is a small part of the sum.
+ * The size of the old generation at which the process ends. V8 reports only the sum of both generations: that is
+ * 160 MiB with `--max-old-space-size=64`. Without flags, the young generation is a small part of the sum.
  */
 export function oldGenerationLimit(
   flags = `${process.env.NODE_OPTIONS ?? ""} ${process.execArgv.join(" ")}`,

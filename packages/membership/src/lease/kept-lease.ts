@@ -118,7 +118,7 @@ export class KeptLease implements DecidingLease {
 
   async #keep(signal: AbortSignal): Promise<void> {
     const { key, lease, logger, random, retry } = this.#context;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let failures = 0; !signal.aborted;) {
       const owner = this.#owner;
       try {
         let held = await this.#acquire(owner, signal);

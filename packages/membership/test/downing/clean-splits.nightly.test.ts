@@ -1,5 +1,5 @@
 import { seededRandom } from "@rollcall/testkit";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type DowningStrategy, downAll, keepMajority, keepOldest, staticQuorum } from "../../src/downing/index.js";
 import type { Member, MemberStatus } from "../../src/members/member.js";

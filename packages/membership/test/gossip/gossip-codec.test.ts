@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type ClusterMessage, decodeGossip, encodeGossip } from "../../src/gossip/gossip-codec.js";
 import { UniqueNode } from "../../src/members/node.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Trickle, type TrickleOptions } from "../../src/gossip/trickle.js";
 import { RUNS } from "../support/arbitraries.js";
@@ -66,17 +66,21 @@ describe("a trickle timer", () => {
 
   it("the next round of a trickle timer is always in the future and within the interval at rest", () => {
     const steps = fc.array(fc.constantFrom("reset", "advance", "wait"), { maxLength: 50 });
-    const property = fc.property(steps, fc.infiniteStream(fc.integer({ min: 0, max: 999 })), (kinds, randoms) => {
-      let now = 0;
-      const trickle = new Trickle({ ...OPTIONS, jitter: 0.2 }, () => randoms.next().value / 1_000, now);
-      for (const kind of kinds) {
-        if (kind === "wait") now = Math.min(trickle.nextAt, now + 30);
-        else if (kind === "reset") trickle.reset(now);
-        else trickle.advance(now);
-        expect(trickle.nextAt).toBeGreaterThanOrEqual(now);
-        expect(trickle.nextAt).toBeLessThanOrEqual(now + 1_200);
-      }
-    });
+    const property = fc.property(
+      steps,
+      fc.iterator(fc.integer({ min: 0, max: 999 }), { minLength: Infinity }),
+      (kinds, randoms) => {
+        let now = 0;
+        const trickle = new Trickle({ ...OPTIONS, jitter: 0.2 }, () => Number(randoms.next().value) / 1_000, now);
+        for (const kind of kinds) {
+          if (kind === "wait") now = Math.min(trickle.nextAt, now + 30);
+          else if (kind === "reset") trickle.reset(now);
+          else trickle.advance(now);
+          expect(trickle.nextAt).toBeGreaterThanOrEqual(now);
+          expect(trickle.nextAt).toBeLessThanOrEqual(now + 1_200);
+        }
+      },
+    );
     fc.assert(property, RUNS);
   });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { combine, digestKey, EMPTY_DIGEST, hashText, lowHashAfter, sameDigest } from "../../src/members/digest.js";
 import { RUNS } from "../support/arbitraries.js";
@@ -8,11 +8,15 @@ const anyDigest = fc.record({ high: int32, low: int32 });
 
 describe("a digest", () => {
   it("a digest does not depend on the order in which hashes are added", () => {
-    const property = fc.property(fc.array(anyDigest), fc.infiniteStream(fc.nat()), (parts, order) => {
-      const shuffled = parts.map((part) => ({ part, at: order.next().value })).sort((a, b) => a.at - b.at);
-      const added = parts.reduce(combine, EMPTY_DIGEST);
-      expect(shuffled.map(({ part }) => part).reduce(combine, EMPTY_DIGEST)).toEqual(added);
-    });
+    const property = fc.property(
+      fc.array(anyDigest),
+      fc.iterator(fc.nat(), { minLength: Infinity }),
+      (parts, order) => {
+        const shuffled = parts.map((part) => ({ part, at: Number(order.next().value) })).sort((a, b) => a.at - b.at);
+        const added = parts.reduce(combine, EMPTY_DIGEST);
+        expect(shuffled.map(({ part }) => part).reduce(combine, EMPTY_DIGEST)).toEqual(added);
+      },
+    );
     fc.assert(property, RUNS);
   });
 

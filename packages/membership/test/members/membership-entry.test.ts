@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { hashEntry, type MembershipEntry, mergeEntries, supersedes } from "../../src/members/membership-entry.js";
 import { UniqueNode } from "../../src/members/node.js";

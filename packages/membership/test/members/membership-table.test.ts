@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { combine, EMPTY_DIGEST } from "../../src/members/digest.js";
 import { isLiving, type MembershipChange, type ReachabilityChange, statusRank } from "../../src/members/member.js";
@@ -122,9 +122,9 @@ describe("a membership table", () => {
   const views = fc.array(anyEntry, { maxLength: 25 });
 
   it("the table does not depend on the order and number of deliveries", () => {
-    const property = fc.property(views, fc.infiniteStream(fc.nat()), (entries, order) => {
+    const property = fc.property(views, fc.iterator(fc.nat(), { minLength: Infinity }), (entries, order) => {
       const shuffled = [...entries, ...entries]
-        .map((each) => ({ each, at: order.next().value }))
+        .map((each) => ({ each, at: Number(order.next().value) }))
         .sort((a, b) => a.at - b.at)
         .map(({ each }) => each);
       const [one, other] = [tableOf(...entries).table, tableOf(...shuffled).table];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Membership } from "../../src/members/membership.js";
 import { anyMembers, RUNS } from "../support/arbitraries.js";

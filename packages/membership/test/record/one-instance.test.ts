@@ -1,5 +1,5 @@
 import { SWIM_PRESETS } from "@rollcall/swim";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { HELD_PART } from "../../../core/src/lease/renewed-lease.js";
 import {

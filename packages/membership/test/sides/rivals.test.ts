@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import type { Side } from "../../src/connections/handshake/handshake-message.js";
 import { isLarger } from "../../src/sides/rivals.js";

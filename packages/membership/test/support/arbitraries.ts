@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { MEMBER_STATUSES, type Member } from "../../src/members/member.js";
 import type { MembershipEntry } from "../../src/members/membership-entry.js";
 import { UniqueNode } from "../../src/members/node.js";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { FrameDecoder, frameHeader } from "../../src/transport/frame-decoder.js";
 import { receivedFrames } from "../../src/transport/frame-pool.js";

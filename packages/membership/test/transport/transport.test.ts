@@ -186,7 +186,7 @@ describe("a connection over TCP", () => {
     const all = new Promise<void>((resolve) => {
       b.connection.handle({
         onFrame: () => {
-          for (const end = performance.now() + 0.1; performance.now() < end; );
+          for (const end = performance.now() + 0.1; performance.now() < end;);
           most = Math.max(most, ++handled);
           if (handled === 5_000) resolve();
         },

@@ -76,7 +76,7 @@ export class Microservices {
       );
       // A response on a closed transport is lost, and in Nest 10 an unhandled rejection.
       const until = systemClock.now() + this.#graceMs;
-      for (let idleChecks = 0; idleChecks < 2 && !hurry.aborted && systemClock.now() < until; ) {
+      for (let idleChecks = 0; idleChecks < 2 && !hurry.aborted && systemClock.now() < until;) {
         await sleep(systemClock, CHECK_MS);
         idleChecks = this.#handlers.size === 0 ? idleChecks + 1 : 0;
       }

@@ -1,5 +1,5 @@
 import { readSwimMessage, SWIM_PRESETS, type SwimMessage } from "@rollcall/swim";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Change, SwimNetwork, updatesIn } from "../support/swim-network.js";
 

@@ -50,8 +50,8 @@ export function oneSideActs(): Invariant {
     onEvent(event, { cluster }) {
       if (event.kind !== "membership" || event.to !== "up") return undefined;
       const { id } = cluster.self;
-      const ids = known.get(id) ?? new Set<string>();
-      known.set(id, ids.add(event.member.node.id));
+      const ids = known.getOrInsertComputed(id, () => new Set<string>());
+      ids.add(event.member.node.id);
       return undefined;
     },
     check({ cluster, decidesByLease, running }: Scene) {

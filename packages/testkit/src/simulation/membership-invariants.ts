@@ -13,8 +13,7 @@ function forwardOnly(): Invariant {
   return {
     name: "statuses only move forward, and to removed only from down",
     onEvent(event, by) {
-      const ranks = seen.get(by.cluster.self.id) ?? new Map<string, number>();
-      seen.set(by.cluster.self.id, ranks);
+      const ranks = seen.getOrInsertComputed(by.cluster.self.id, () => new Map<string, number>());
       if (event.kind === "snapshot") {
         for (const { node, status } of event.membership) ranks.set(node.id, MEMBER_STATUSES.indexOf(status));
       }
@@ -40,8 +39,7 @@ function neverReturns(): Invariant {
   return {
     name: "a removed incarnation never returns",
     onEvent(event, by) {
-      const gone = removed.get(by.cluster.self.id) ?? new Set<string>();
-      removed.set(by.cluster.self.id, gone);
+      const gone = removed.getOrInsertComputed(by.cluster.self.id, () => new Set<string>());
       if (event.kind !== "membership") return undefined;
       const { node } = event.member;
       if (gone.has(node.id)) return `${by.cluster.self} saw ${node} become ${event.to} after it was removed`;

@@ -107,9 +107,9 @@ export async function shrink<T>(
 ): Promise<readonly T[]> {
   let kept = items;
   let left = attempts;
-  for (let size = Math.ceil(kept.length / 2); size >= 1; ) {
+  for (let size = Math.ceil(kept.length / 2); size >= 1;) {
     let removedSome = false;
-    for (let at = 0; at < kept.length && left > 0; ) {
+    for (let at = 0; at < kept.length && left > 0;) {
       const without = [...kept.slice(0, at), ...kept.slice(at + size)];
       left--;
       if (await stillFails(without)) {

@@ -94,7 +94,7 @@ export class StreamSource extends DistributedActor.with("read", "end") {
     this.#forsaken.ringAt(clock.now() + FORSAKEN_MS);
     const values: unknown[] = [];
     let firstTurn = 0;
-    for (let left = Math.min(credit, this.#services.wholeBytes / BYTES_PER_SIZE); left > 0; ) {
+    for (let left = Math.min(credit, this.#services.wholeBytes / BYTES_PER_SIZE); left > 0;) {
       if (!turns.tryStep()) await turns.step();
       // A generator that computes for long must not keep its first values from the reader.
       if (values.length > 0 && (turns.turn - firstTurn > TURNS_OF_PART || run.signal.aborted)) break;

@@ -133,8 +133,8 @@ export class NodeReceptionist implements Receptionist {
 
   /** Calls `listener` after each change under a key. @returns a function that removes the listener */
   observe(key: string, listener: () => void): () => void {
-    const observers = this.#observers.get(key) ?? new Set();
-    this.#observers.set(key, observers.add(listener));
+    const observers = this.#observers.getOrInsertComputed(key, () => new Set());
+    observers.add(listener);
     return () => {
       if (observers.delete(listener) && observers.size === 0) this.#observers.delete(key);
     };

@@ -54,7 +54,7 @@ export class BackgroundTasks {
   }
 
   async #run(name: string, task: BackgroundTask): Promise<void> {
-    for (let failures = 0; this.#gate.failure === undefined && task.isDue(); ) {
+    for (let failures = 0; this.#gate.failure === undefined && task.isDue();) {
       const pauseMs = task.pauseMs?.() ?? 0;
       if (pauseMs > 0) await this.#sleep(pauseMs);
       try {

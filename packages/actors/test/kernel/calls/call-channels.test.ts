@@ -17,7 +17,7 @@ function record() {
       calls.set(`${side} ${call.method}`, call);
     };
     const subscribers = Object.fromEntries(EVENTS.map((event) => [event, note(event)]));
-    const channel = tracingChannel<unknown, ActorCall>(`rollcall.${side}`);
+    const channel = tracingChannel<ActorCall>(`rollcall.${side}`);
     channel.subscribe(subscribers as unknown as TracingChannelSubscribers<ActorCall>);
     onTestFinished(() => void channel.unsubscribe(subscribers as unknown as TracingChannelSubscribers<ActorCall>));
   }
@@ -132,7 +132,7 @@ describe("the diagnostics channels of calls", () => {
   it("can bind a store to the time in which a method runs", async () => {
     await using world = await pair();
     const store = new AsyncLocalStorage<string>();
-    const { start } = tracingChannel<unknown, ActorCall>("rollcall.handle");
+    const { start } = tracingChannel<ActorCall, string>("rollcall.handle");
     start.bindStore(store, ({ method }) => method);
     onTestFinished(() => void start.unbindStore(store));
     world.actor.echo = () => store.getStore();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { anyCharacter } from "../../../../core/test/support/any-character.js";
 import { type WireContext, WireTypes } from "../../../src/kernel/definition/wire-types.js";

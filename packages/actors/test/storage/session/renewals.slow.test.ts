@@ -72,7 +72,7 @@ describe("a node that alone has lost the store", () => {
     const [healthy, victim] = (await addMany(world, 2)) as [StoredNode, StoredNode];
     await world.outcome(healthy.boxes.get("a").add());
     const owners: (string | undefined)[] = [];
-    for (const until = world.clock.now() + 240_000; world.clock.now() < until; ) {
+    for (const until = world.clock.now() + 240_000; world.clock.now() < until;) {
       void healthy.boxes
         .get("a")
         .add()

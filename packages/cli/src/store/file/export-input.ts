@@ -23,7 +23,7 @@ export async function openInput(source: string | AsyncIterable<Buffer | string>,
   const input: ExportInput = {
     name,
     async *chunks() {
-      for (let position = 0; ; ) {
+      for (let position = 0; ;) {
         signal.throwIfAborted();
         const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, position);
         if (bytesRead === 0) return;

@@ -74,7 +74,7 @@ export class Records {
   async *ids(collection: string): AsyncGenerator<RecordId[]> {
     // The sizes at the end of an earlier pass say nothing about the first keys.
     this.#rows.delete(collection);
-    for (let last: string | undefined; ; ) {
+    for (let last: string | undefined; ;) {
       const query = { collection, from: last ?? "", limit: BATCH.rows };
       const keys = await this.#keys(query);
       const next = keys.filter((key) => key !== last);
@@ -135,7 +135,7 @@ export class Records {
   }
 
   async *#load(ids: readonly RecordId[], method: "claim" | "read"): AsyncGenerator<Loaded[]> {
-    for (let done = 0; done < ids.length; ) {
+    for (let done = 0; done < ids.length;) {
       const first = ids[done] as RecordId;
       const rows = this.#rows.get(first.collection) ?? 1;
       const asked = ids.slice(done, done + rows).map(({ collection, key }) => ({ collection, key }));

@@ -20,7 +20,7 @@ export function parseMetrics(text: string): Map<string, ParsedSample[]> {
 
 function parseLabels(text: string): Record<string, string> {
   const labels: Record<string, string> = {};
-  for (LABEL.lastIndex = 0; LABEL.lastIndex < text.length; ) {
+  for (LABEL.lastIndex = 0; LABEL.lastIndex < text.length;) {
     const [, name, value] = LABEL.exec(text) ?? [];
     if (name === undefined || value === undefined) throw new Error(`not labels: ${text}`);
     labels[name] = value.replace(/\\(.)/g, (_, char) => (char === "n" ? "\n" : char));

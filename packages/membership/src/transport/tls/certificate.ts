@@ -56,7 +56,7 @@ const MAX_LENGTH = 10;
 /** A certificate followed by its issuer, the issuer of that, and so on, as far as they are known. */
 export function chainOf(certificate: X509Certificate, authorities: readonly X509Certificate[]): X509Certificate[] {
   const chain = [certificate];
-  for (let last = certificate; chain.length < MAX_LENGTH; ) {
+  for (let last = certificate; chain.length < MAX_LENGTH;) {
     const issuer = last.issuerCertificate ?? authorities.find((authority) => hasSigned(authority, last));
     if (issuer === undefined || issuer.fingerprint256 === last.fingerprint256) break;
     chain.push(issuer);

@@ -134,7 +134,7 @@ export class TlsCredentialStore {
   async watch(): Promise<void> {
     const { clock } = this.#context;
     const { signal } = this.#stopping;
-    for (let readAt = clock.now(); !signal.aborted; ) {
+    for (let readAt = clock.now(); !signal.aborted;) {
       this.#checkDates();
       const isCalm = this.#error === undefined || this.#awaitsPeer;
       const everyMs = isCalm ? this.#readEveryMs : Math.min(this.#readEveryMs, TROUBLE_READ_MS);

@@ -110,7 +110,7 @@ export function ownChain({ certificate, intermediates, authorities }: Credential
 /** Sets the credentials for new connections of a server. */
 export function useCredentials(server: Server, { context, options }: Credentials): void {
   server.setSecureContext(options);
-  // Node.js 24 ignores `allowPartialTrustChain` when a server creates its context. If a later version renames this
+  // Node.js ignores `allowPartialTrustChain` when a server creates its context. If a later version renames this
   // field, authorities have to be trusted up to their root.
   Object.assign(server, { _sharedCreds: context });
 }

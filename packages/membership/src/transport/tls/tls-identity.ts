@@ -69,6 +69,7 @@ function fits(pattern: string, name: string, { host, port, system }: UniqueNode)
   return new RegExp(`^${source}$`, pattern.startsWith("URI:") ? "" : "i").test(name);
 }
 
+/** Unlike `RegExp.escape`, it adds no letters. */
 function literally(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&");
 }

@@ -82,7 +82,7 @@ export async function* listKeys(type: string, ask: AskShard): AsyncGenerator<str
       }
     }
   }
-  for (let from = ""; listed !== undefined; ) {
+  for (let from = ""; listed !== undefined;) {
     const keys = (await ask(0, "stored", from)) as readonly string[];
     for (const key of keys) if (key !== from && !listed.has(key)) yield key;
     if (keys.length < STORED_PAGE) return;

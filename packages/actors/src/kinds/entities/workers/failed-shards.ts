@@ -72,8 +72,8 @@ export class FailedShards {
     const nextAt = this.#publish(now);
     this.#byHost = new Map();
     this.#table.readAll((nodeId, shard, { seat, weight }) => {
-      const shards = this.#byHost.get(nodeId) ?? new Map<number, ShardFailure>();
-      this.#byHost.set(nodeId, shards.set(shard, { position: seat, failures: weight }));
+      const shards = this.#byHost.getOrInsertComputed(nodeId, () => new Map<number, ShardFailure>());
+      shards.set(shard, { position: seat, failures: weight });
     });
     return nextAt;
   }
