@@ -1,18 +1,19 @@
 import { Readable } from "node:stream";
 import { context, propagation, SpanKind, SpanStatusCode, TraceFlags, trace } from "@opentelemetry/api";
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import type { ClusterSettings } from "@rollcall/cluster";
 import { type ActorRef, DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { openTelemetry } from "../src/index.js";
+import { register } from "./support/register.js";
 
 const exporter = new InMemorySpanExporter();
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
 const tracer = trace.getTracer("the program");
 
-beforeAll(() => provider.register());
+beforeAll(() => register(provider));
 beforeEach(() => exporter.reset());
 afterAll(() => {
   for (const api of [trace, context, propagation]) api.disable();

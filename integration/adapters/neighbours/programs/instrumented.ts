@@ -7,13 +7,14 @@ import { MySQL2Instrumentation } from "@opentelemetry/instrumentation-mysql2";
 import { NetInstrumentation } from "@opentelemetry/instrumentation-net";
 import { PgInstrumentation } from "@opentelemetry/instrumentation-pg";
 import { RedisInstrumentation } from "@opentelemetry/instrumentation-redis";
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-node";
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
+import { register } from "../../../../packages/opentelemetry/test/support/register.ts";
 
 const [adapter = "", json = "", port] = process.argv.slice(2);
 const options = JSON.parse(json);
 const exporter = new InMemorySpanExporter();
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
-provider.register();
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] });
+register(provider);
 new PgInstrumentation({ addSqlCommenterCommentToQueries: true, enableTraceContextPropagation: true });
 new MySQL2Instrumentation({ addSqlCommenterCommentToQueries: true });
 new MongoDBInstrumentation({ requireParentSpan: false });

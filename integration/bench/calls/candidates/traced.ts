@@ -1,11 +1,12 @@
 import {
   BatchSpanProcessor,
-  NodeTracerProvider,
   ParentBasedSampler,
   type SpanExporter,
   TraceIdRatioBasedSampler,
-} from "@opentelemetry/sdk-trace-node";
+  TracerProvider,
+} from "@opentelemetry/sdk-trace";
 import { openTelemetry } from "@rollcall/opentelemetry";
+import { register } from "../../../../packages/opentelemetry/test/support/register.ts";
 import type { Candidate } from "../candidate.ts";
 import { rollcall } from "./rollcall.ts";
 
@@ -16,10 +17,13 @@ const discarding: SpanExporter = {
 };
 
 /** Calls with OpenTelemetry. @param recorded the share of the calls that are recorded, each with two spans */
-export function traced(recorded: number): { candidate: Candidate; tracerProvider: NodeTracerProvider } {
+export function traced(recorded: number): { candidate: Candidate; tracerProvider: TracerProvider } {
   const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(recorded) });
-  const tracerProvider = new NodeTracerProvider({ sampler, spanProcessors: [new BatchSpanProcessor(discarding)] });
+  const tracerProvider = new TracerProvider({
+    sampler,
+    spanProcessors: [new BatchSpanProcessor({ exporter: discarding })],
+  });
   // The first one also sets the propagator and the context manager of the process.
-  tracerProvider.register();
+  register(tracerProvider);
   return { candidate: rollcall({ interceptors: [openTelemetry({ tracerProvider })] }), tracerProvider };
 }

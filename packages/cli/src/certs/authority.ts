@@ -2,6 +2,8 @@
 import "reflect-metadata/lite";
 import { createPrivateKey, type webcrypto } from "node:crypto";
 import { isIP } from "node:net";
+// A peer of @peculiar/x509, which Yarn installs only if a package declares it.
+import "@peculiar/asn1-schema";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
