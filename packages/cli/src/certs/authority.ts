@@ -2,8 +2,9 @@
 import "reflect-metadata/lite";
 import { createPrivateKey, type webcrypto } from "node:crypto";
 import { isIP } from "node:net";
-// A peer of @peculiar/x509, which Yarn installs only if a package declares it.
+// Peers of @peculiar/x509, which Yarn installs only if a package declares them.
 import "@peculiar/asn1-schema";
+import "asn1js";
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
@@ -98,9 +99,9 @@ export class Authority {
         // Each node is both a client and a server.
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
         new SubjectAlternativeNameExtension(
-          // The library misreads an IPv6 address that ends in dotted numbers.
+          // A certificate has no place for the zone of an IPv6 address.
           names
-            .map(canonicalHost)
+            .map((name) => canonicalHost(name).replace(/%.*/, ""))
             .map((value) => ({ type: isIP(value) === 0 ? ("dns" as const) : ("ip" as const), value })),
         ),
         await SubjectKeyIdentifierExtension.create(keys.publicKey),
