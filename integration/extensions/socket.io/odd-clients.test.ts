@@ -5,7 +5,7 @@ import { nestedJson, next, startCluster, startPair } from "./support/server-pair
 const TOO_DEEP = nestedJson(200_000);
 const PROTO_JSON = '{"__proto__":{"isAdmin":true}}';
 
-describe("a client that sends a value which is nested too deeply for JSON", async () => {
+describe("a client that sends a value which is nested more deeply than any stack", async () => {
   const { adapters, warnings } = await startCluster(afterAll);
   const [here, there] = await startPair(adapters, afterAll);
 
@@ -21,6 +21,15 @@ describe("a client that sends a value which is nested too deeply for JSON", asyn
   it("does not end a process that passes the value to other servers", async () => {
     const { client, socket } = await here.connect();
     socket.on("say", (value) => here.io.serverSideEmit("said", "ann", value));
+    client.io.engine.write(`2["say",${TOO_DEEP}]`);
+    const [name, value] = await next(there.io, "said");
+    expect([name, JSON.stringify(value) === TOO_DEEP]).toEqual(["ann", true]);
+  });
+
+  // With `toJSON`, `JSON.stringify` needs the stack.
+  it("does not end a process that passes it on in an object with toJSON", async () => {
+    const { client, socket } = await here.connect();
+    socket.on("say", (value) => here.io.serverSideEmit("said", "ann", { toJSON: () => value }));
     client.io.engine.write(`2["say",${TOO_DEEP}]`);
     expect((await next(there.io, "said"))[0]).toBe("ann");
     expect(warnings).toContain("omitted a value that Socket.IO servers of other nodes cannot get");

@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import { expect, it, onTestFinished } from "vitest";
 import { startCluster, startPair } from "./support/server-pair.ts";
 import { eventsOf } from "./support/server-process.ts";

@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 /** Draws values and names from a dictionary. Values are JSON texts, so that each use gets its own copy. */
 import { seededRandom } from "@rollcall/testkit";
 import type { Dictionary } from "./dictionary.ts";

@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import { codeOf, describe } from "./errors.ts";
 import { MAX_DEPTH } from "./generate.ts";
 import { isTooSparse, parseInput } from "./sparse-arrays.ts";

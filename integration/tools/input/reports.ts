@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 /** Reads the management, which no user's name or value may break. */
 import type { KeysReport, NodesReport } from "@rollcall/management";
 import { type Node, TOKEN, type World } from "./world.ts";

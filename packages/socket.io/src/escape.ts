@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import type { ActorServices } from "@rollcall/cluster/internal";
 
 /** Precedes keys that the codec of nodes refuses or misreads, and keys that begin with it. */

@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { describeValue } from "@rollcall/core";
 import { ActorError } from "../errors/actor-error.js";

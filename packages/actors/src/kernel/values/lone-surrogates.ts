@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import { isActorRef } from "../definition/reference.js";
 import type { WireContext } from "../definition/wire-types.js";
 import { builtInTypeOf, codeOf } from "./built-in-types.js";

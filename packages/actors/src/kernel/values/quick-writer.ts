@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import type { ByteWriter } from "./bytes.js";
 
 /** The first bytes of MessagePack's types. Short strings, short arrays and shapes add a number to theirs. */

@@ -1,4 +1,3 @@
-/// <reference lib="es2024.string" />
 import type { WireContext } from "../definition/wire-types.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { QuickReader, UNREAD } from "./quick-reader.js";
