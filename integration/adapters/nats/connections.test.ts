@@ -104,7 +104,8 @@ describe.skipIf(!newNats.program)("dispose while NATS hangs", () => {
     if (state !== "open") server.process.pause();
     const begun = Promise.allSettled([discovery.announce(SELF), discovery.subscribe()[Symbol.asyncIterator]().next()]);
     if (state === "open") await begun.then(() => server.process.pause());
-    await expect.poll(() => sockets.open(port)).toBe(2);
+    // A second WebSocket waits for the TLS handshake of the first, because they might share a connection of HTTP/2.
+    await expect.poll(() => sockets.open(port)).toBe(scheme === "wss" ? 1 : 2);
     await discovery[Symbol.asyncDispose]().catch(() => {});
     await expect.poll(() => sockets.open(port)).toBe(0);
   });

@@ -57,8 +57,8 @@ export function connectError(thrown: unknown, context: ErrorContext): DiscoveryE
   if (cause instanceof SyntaxError || /unexpected response/.test(detail)) {
     return fail("INVALID_RESPONSE", `${server} is not a NATS server`, "correct the option url");
   }
-  // The client uses these two messages if a WebSocket fails without a reason. A real refusal has a system error.
-  const isUnclear = /^wss?:/.test(server) && (detail === "" || detail === "connection refused");
+  // The client uses these messages if a WebSocket fails without a reason. A real refusal has a system error.
+  const isUnclear = /^wss?:/.test(server) && ["", "connection refused", "connection closed"].includes(detail);
   const why = isUnclear ? "it accepts no WebSocket there" : detail || "connection refused";
   return fail("UNAVAILABLE", `cannot connect to ${server}: ${why}`, START);
 
