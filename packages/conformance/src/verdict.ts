@@ -66,3 +66,8 @@ export function samePlaces(one: Iterable<ServiceInstance>, other: Iterable<Servi
 export function find(listing: Listing, wanted: ServiceInstance): ServiceInstance | undefined {
   return listing.find((instance) => instance.host === wanted.host && instance.port === wanted.port);
 }
+
+/** Returns an instance as it is listed. Fails the case if it is missing, so that no advice on its details misleads. */
+export function listedIn(listing: Listing, wanted: ServiceInstance, advice: string): ServiceInstance {
+  return find(listing, wanted) ?? fail(`${show([wanted])} is missing from the listing ${show(listing)}: ${advice}.`);
+}

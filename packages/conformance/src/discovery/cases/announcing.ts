@@ -1,11 +1,11 @@
 import type { ServiceInstance } from "@rollcall/core";
 import { check, find, samePlaces, show } from "../../verdict.js";
-import { APPEARS, announce, waitUntil, withdraw } from "../context/announcing-steps.js";
+import { APPEARS, announce, announced, GONE, waitUntil, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
 
 const REGISTER_AGAIN = "when a renewal finds that the registry has forgotten the instance, register it again";
 
-/** Announcing an instance, as other discoveries see it. */
+/** Announcing an instance, as other discoveries see it. The plain cases come first, because the others rely on them. */
 export const announcing = group("announcing", (it) => {
   it("other discoveries list an announced instance", ["announce"], async (context) => {
     const self = context.instance(1);
@@ -15,6 +15,19 @@ export const announcing = group("announcing", (it) => {
     const found = await other.lookup();
     check(find(found, self), `another discovery listed ${show(found)} after announce had resolved: ${APPEARS}.`);
     await observer.until([context.baselineInstance, self], APPEARS);
+  });
+
+  it("a withdrawn instance is no longer listed", ["announce"], async (context) => {
+    const { self, observer, announcement } = await announced(context);
+    const other = await context.create();
+    await withdraw(context, announcement);
+    const found = await other.lookup();
+    check(
+      !find(found, self),
+      `another discovery listed ${show(found)} after the withdrawal had resolved: ${GONE}, and waits for its answer; ` +
+        "the expiry is only for killed nodes.",
+    );
+    await observer.until([context.baselineInstance], GONE);
   });
 
   it("other discoveries list the announced id and metadata", ["announce"], async (context) => {
@@ -45,25 +58,6 @@ export const announcing = group("announcing", (it) => {
       instance !== undefined && find(found, instance)?.id === instance.id,
       `announcement.instance is ${JSON.stringify(instance)}, but ${show(found)} is listed: ` +
         "return the instance as the mechanism lists it.",
-    );
-  });
-
-  it("an announced IPv6 address is listed unchanged", ["announce", "ipv6"], async (context) => {
-    const self = { ...context.instance(1), host: "fd00:77::9" };
-    // A malformed record without others would be a failure.
-    await context.addBaseline();
-    const announcement = await announce(context, self);
-    const observer = await context.create();
-    const found = await observer.lookup();
-    check(
-      find(found, self),
-      `fd00:77::9 was announced and ${show(found)} is listed: write brackets only where the mechanism needs them, ` +
-        "and remove them when reading.",
-    );
-    await withdraw(context, announcement);
-    check(
-      !find(await observer.lookup(), self),
-      "fd00:77::9 is listed after its withdrawal: remove the key that you wrote.",
     );
   });
 

@@ -5,6 +5,7 @@ import { connections } from "./connections.js";
 import { credentials } from "./credentials.js";
 import { disposal } from "./disposal.js";
 import { endings } from "./endings.js";
+import { escaping } from "./escaping.js";
 import { failures } from "./failures.js";
 import { handles } from "./handles.js";
 import { identity } from "./identity.js";
@@ -35,6 +36,7 @@ export const CONFORMANCE_GROUPS: readonly ConformanceGroup[] = Object.freeze([
   credentials,
   records,
   announcing,
+  escaping,
   renewing,
   withdrawing,
   readiness,

@@ -1,6 +1,5 @@
 import { isHost, isIPv6, isPort, type Listing, type ServiceInstance } from "@rollcall/core";
-import { check, fail, find, samePlaces, show } from "../../verdict.js";
-import { announce } from "../context/announcing-steps.js";
+import { check, fail, find, listedIn, samePlaces, show } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
 const FIRST = "yield the complete current listing before waiting for changes";
@@ -9,8 +8,6 @@ const WHOLE_NAME = "compare the whole name of the service, and end a key prefix 
 const SIMILAR_NAMES = [(service: string) => `${service}-cluster`, (service: string) => `eu-${service}`];
 /** One more than the most common size of a page. */
 const MANY = 101;
-/** Values that an encoding without escapes cuts, or that a parser turns into numbers. */
-const AWKWARD = { link: "https://example.com/a?b=c&d=%20", list: 'a, "b"; c', build: "007" };
 
 /** The content of listings. */
 export const listings = group("listings", (it) => {
@@ -116,7 +113,7 @@ export const listings = group("listings", (it) => {
     const registered = await context.addInstances(2);
     const listing = await context.watch(await context.create()).next(FIRST);
     for (const instance of registered) {
-      const id = find(listing, instance)?.id;
+      const { id } = listedIn(listing, instance, FIRST);
       check(
         id === instance.id,
         `id ${JSON.stringify(instance.id)} was listed as ${JSON.stringify(id)}: pass the mechanism's id on, ` +
@@ -129,7 +126,7 @@ export const listings = group("listings", (it) => {
     const registered = await context.addInstances(2);
     const listing = await context.watch(await context.create()).next(FIRST);
     for (const instance of registered) {
-      const metadata = find(listing, instance)?.metadata;
+      const { metadata } = listedIn(listing, instance, FIRST);
       for (const [key, value] of Object.entries(instance.metadata ?? {})) {
         check(
           metadata?.[key] === value,
@@ -137,20 +134,6 @@ export const listings = group("listings", (it) => {
             "pass them on as strings, or declare without.metadata.",
         );
       }
-    }
-  });
-
-  it("metadata with separators and digits are listed unchanged", ["metadata"], async (context) => {
-    const instance = { ...context.instance(1), metadata: AWKWARD };
-    if (context.harness.without?.announce === undefined) await announce(context, instance);
-    else await context.add(instance);
-    const metadata = find(await (await context.create()).lookup(), instance)?.metadata;
-    for (const [key, value] of Object.entries(AWKWARD)) {
-      check(
-        metadata?.[key] === value,
-        `metadata ${key}=${JSON.stringify(value)} was listed as ${JSON.stringify(metadata?.[key])}: ` +
-          "a value can be any string, so escape it, and split a pair only at its first separator.",
-      );
     }
   });
 

@@ -1,29 +1,15 @@
 import { isDiscoveryError } from "@rollcall/core";
-import { check, fail, find, outcome, show, showError } from "../../verdict.js";
+import { check, fail, outcome, show, showError } from "../../verdict.js";
 import { abortAtEachStep } from "../context/aborted-registration.js";
-import { announced, looksUpAgain, staysGone, withdraw } from "../context/announcing-steps.js";
+import { announced, GONE, looksUpAgain, staysGone, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
 import { DEPARTURE_MS } from "../context/watcher.js";
 
-const GONE = "withdrawing removes the instance from the registry";
 const STAYS_GONE =
   "a late renewal must not register it again: stop renewals before removing the instance, and check after each answer";
 
 /** Withdrawing an instance: by disposing the announcement, by its signal, or by disposing the discovery. */
 export const withdrawing = group("withdrawing", (it) => {
-  it("a withdrawn instance is no longer listed", ["announce"], async (context) => {
-    const { self, observer, announcement } = await announced(context);
-    const other = await context.create();
-    await withdraw(context, announcement);
-    const found = await other.lookup();
-    check(
-      !find(found, self),
-      `another discovery listed ${show(found)} after the withdrawal had resolved: ${GONE}, and waits for its answer; ` +
-        "the expiry is only for killed nodes.",
-    );
-    await observer.until([context.baselineInstance], GONE);
-  });
-
   it("an announcement can be withdrawn repeatedly, even concurrently", ["announce"], async (context) => {
     const { observer, announcement } = await announced(context);
     const twice = Promise.all([withdraw(context, announcement), withdraw(context, announcement)]);

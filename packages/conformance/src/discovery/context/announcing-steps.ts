@@ -11,6 +11,7 @@ import type { CaseContext } from "./case-context.js";
 import type { Watcher } from "./watcher.js";
 
 export const APPEARS = "announce resolves once the mechanism lists the instance for others";
+export const GONE = "withdrawing removes the instance from the registry";
 
 /** Announces through a new discovery. */
 export async function announce(
