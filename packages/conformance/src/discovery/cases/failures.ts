@@ -1,9 +1,10 @@
-import { DISCOVERY_ERROR_CODES, type DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { DISCOVERY_ERROR_CODES, type DiscoveryError, isDiscoveryError, type Listing } from "@rollcall/core";
 import { behindFailingGateway } from "../../proxy/failing-gateway.js";
 import { check, fail, outcome, show, showError, timeOut } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
 const NOT_EMPTY = "a failure is not an empty listing: throw a DiscoveryError";
+const NOT_STALE = "throw instead of returning a cache; the node keeps its last listing itself";
 const ONE_SESSION =
   "a subscription is one session: if the registry is unavailable, throw and leave retries to supervise, " +
   "and detect silent connections";
@@ -23,11 +24,7 @@ export const failures = group("failures", (it) => {
     const discovery = await context.createWithBaseline();
     await discovery.lookup();
     await context.makeUnavailable();
-    await lookupFails(
-      context,
-      discovery.lookup(),
-      "throw instead of returning a cache; the node keeps its last listing itself",
-    );
+    await lookupFails(context, discovery.lookup());
   });
 
   it("an HTTP status of 503 counts as an outage", ["door"], async (context) => {
@@ -53,7 +50,7 @@ export const failures = group("failures", (it) => {
     await context.add(context.instance(1));
     const discovery = await context.create();
     await context.makeUnavailable();
-    await context.watch(discovery).fails(`${NOT_EMPTY}; ${ONE_SESSION}`);
+    await context.watch(discovery).fails(outageAdvice);
   });
 
   it(
@@ -63,7 +60,7 @@ export const failures = group("failures", (it) => {
       const registered = await context.addInstances(2);
       const watcher = await context.watching(await context.create(), registered);
       await context.makeUnavailable();
-      await watcher.fails(`${NOT_EMPTY}; ${ONE_SESSION}`);
+      await watcher.fails(outageAdvice);
     },
   );
 
@@ -123,7 +120,7 @@ export const failures = group("failures", (it) => {
     const discovery = await context.create();
     await context.makeUnavailable();
     checkShape(await lookupFails(context, discovery.lookup()), discovery.name, "lookup");
-    checkShape(await context.watch(discovery).fails(NOT_EMPTY), discovery.name, "subscribe");
+    checkShape(await context.watch(discovery).fails(outageAdvice), discovery.name, "subscribe");
   });
 
   it("an outage error is retryable", ["unavailability"], async (context) => {
@@ -131,7 +128,7 @@ export const failures = group("failures", (it) => {
     await context.makeUnavailable();
     for (const error of [
       await lookupFails(context, discovery.lookup()),
-      await context.watch(discovery).fails(NOT_EMPTY),
+      await context.watch(discovery).fails(outageAdvice),
     ]) {
       const { retryable } = error as Partial<DiscoveryError>;
       check(
@@ -158,16 +155,19 @@ export const failures = group("failures", (it) => {
   });
 });
 
-async function lookupFails(
-  context: CaseContext,
-  lookup: Promise<readonly unknown[]>,
-  advice = NOT_EMPTY,
-): Promise<unknown> {
+/** @param listing what came instead of an error, if anything did */
+function outageAdvice(listing?: Listing): string {
+  if (listing === undefined) return ONE_SESSION;
+  return listing.length === 0 ? NOT_EMPTY : NOT_STALE;
+}
+
+async function lookupFails(context: CaseContext, lookup: Promise<Listing>): Promise<unknown> {
   const ms = Math.max(context.timing.settleMs, context.timing.lookupTimeoutMs);
   const result = await outcome(lookup, ms);
   if (result.state === "pending")
     return timeOut(`lookup neither resolved nor rejected within ${ms} ms: ${ONE_SESSION}.`);
-  if (result.state === "fulfilled") return fail(`lookup returned ${result.value.length} instances: ${advice}.`);
+  if (result.state === "fulfilled")
+    return fail(`lookup returned ${result.value.length} instances: ${outageAdvice(result.value)}.`);
   if (isDiscoveryError(result.reason)) return result.reason;
   return fail(
     `lookup threw ${showError(result.reason)}, which is not a DiscoveryError: wrap it with toDiscoveryError.`,
