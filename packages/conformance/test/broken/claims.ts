@@ -3,7 +3,15 @@ import type { BrokenAdapter } from "../support/broken-adapter.js";
 import type { HandWrittenOptions } from "../support/hand-written.js";
 import { keyOf } from "../support/registry.js";
 
-type Bug = "deletes" | "overwrites" | "updates" | "gives up" | "holds the first" | "closes for good";
+type Bug =
+  | "deletes"
+  | "overwrites"
+  | "updates"
+  | "gives up"
+  | "holds the first"
+  | "closes for good"
+  | "does not wait"
+  | "ignores errors";
 
 let writers = 0;
 
@@ -38,7 +46,11 @@ function withWriter(bug?: Bug) {
             if (bug === "overwrites" || (await mayWrite())) await write(self);
             return true;
           },
-          update: async (self) => (bug === "updates" || (await mayWrite())) && write(self),
+          async update(self) {
+            const updating = (async () => (bug === "updates" || (await mayWrite())) && write(self))();
+            const ignoring = updating.catch(() => {});
+            if (bug !== "does not wait") await (bug === "ignores errors" ? ignoring : updating);
+          },
           unregister: async () => (bug === "deletes" || (await mayWrite())) && registry.delete(key),
         };
       },
@@ -99,6 +111,18 @@ export const claims: readonly BrokenAdapter[] = [
     "holds the first",
     "setReady during an outage takes effect after it",
     /repeat a failed change/,
+  ),
+  row(
+    "does not wait for the response to an update",
+    "does not wait",
+    "setReady does not resolve while the backend does not respond",
+    /wait until the registry confirms the write/,
+  ),
+  row(
+    "ignores the error of an update",
+    "ignores errors",
+    "setReady does not resolve while the backend is unavailable",
+    /throw the error of the write/,
   ),
   row(
     "cannot connect again",

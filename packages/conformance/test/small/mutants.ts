@@ -60,6 +60,13 @@ class GreetingAdapter extends SmallAdapter {
   }
 }
 
+/** Has no renewal in flight for which a withdrawal would wait. */
+class RarelyRenewingAdapter extends SmallAdapter {
+  constructor(options: SmallOptions) {
+    super({ ...options, ttlMs: 60_000, renewMs: 20_000 });
+  }
+}
+
 /** Keeps a client that only dispose closes. */
 class KeepingAdapter extends SmallAdapter {
   #client: Connection | undefined;
@@ -516,6 +523,36 @@ export const mutants: readonly Mutant[] = [
     rejectedBy: "the factory does not add missing options to the given ones",
     says: /copy them before you add defaults/,
   },
+  mutant(
+    "does not wait for the response to a registration",
+    class extends SmallAdapter {
+      override async register(self: ServiceInstance, signal: AbortSignal) {
+        super.register(self, signal).catch(() => {});
+      }
+    },
+    "announce does not resolve while the backend does not respond",
+    /announce resolved although .* wait until the registry confirms the write/,
+  ),
+  mutant(
+    "does not wait for the response to a withdrawal",
+    class extends RarelyRenewingAdapter {
+      override async unregister(self: ServiceInstance) {
+        super.unregister(self).catch(() => {});
+      }
+    },
+    "a withdrawal that gets no response does not resolve while the instance is listed",
+    /the withdrawal resolved although .* wait until the registry confirms the write/,
+  ),
+  mutant(
+    "ignores the error of a withdrawal",
+    class extends RarelyRenewingAdapter {
+      override unregister(self: ServiceInstance) {
+        return super.unregister(self).catch(() => {});
+      }
+    },
+    "a withdrawal during an outage does not resolve while the instance is listed",
+    /the withdrawal resolved although .* throw the error of the write/,
+  ),
   mutant(
     "reports wrong credentials as an outage",
     class extends SmallAdapter {

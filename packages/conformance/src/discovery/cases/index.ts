@@ -21,6 +21,7 @@ import { renewing } from "./renewing.js";
 import { replacement } from "./replacement.js";
 import { watches } from "./watches.js";
 import { withdrawing } from "./withdrawing.js";
+import { writes } from "./writes.js";
 
 /** All cases, in the order in which an author should fix failures. */
 export const CONFORMANCE_GROUPS: readonly ConformanceGroup[] = Object.freeze([
@@ -40,6 +41,7 @@ export const CONFORMANCE_GROUPS: readonly ConformanceGroup[] = Object.freeze([
   renewing,
   withdrawing,
   readiness,
+  writes,
   replacement,
   removals,
   refusals,
