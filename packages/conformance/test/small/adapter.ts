@@ -105,7 +105,7 @@ export class SmallAdapter implements DiscoveryDefinition {
   }
 
   connect(signal?: AbortSignal): Connection {
-    return new Connection(this.options, signal);
+    return new Connection({ ...this.options, service: encodeURIComponent(this.options.service) }, signal);
   }
 
   close(connection: Connection): void {

@@ -554,6 +554,16 @@ export const mutants: readonly Mutant[] = [
     /the withdrawal resolved although .* throw the error of the write/,
   ),
   mutant(
+    "does not escape the service's name",
+    class extends SmallAdapter {
+      override connect(signal?: AbortSignal) {
+        return new Connection(this.options, signal);
+      }
+    },
+    "a service whose name has a separator is listed apart or refused",
+    /like "orders\/eu" is listed as an instance of "orders": escape the name/,
+  ),
+  mutant(
     "reports wrong credentials as an outage",
     class extends SmallAdapter {
       override explained(error: unknown) {

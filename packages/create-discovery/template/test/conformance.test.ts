@@ -37,7 +37,8 @@ const harness: ConformanceHarness = {
     const service = `orders-${++services}`;
     const write = async (method: string, key: string, record?: object, ofService = service) => {
       const body = record && JSON.stringify(record);
-      const { ok } = await fetch(`http://127.0.0.1:${port}/services/${ofService}/${key}`, { method, body });
+      const path = `/services/${encodeURIComponent(ofService)}/${key}`;
+      const { ok } = await fetch(`http://127.0.0.1:${port}${path}`, { method, body });
       if (!ok) throw new Error(`The registry refuses to ${method} ${key}.`);
     };
     const remove = (instance: ServiceInstance) => write("DELETE", formatEndpoint(instance));

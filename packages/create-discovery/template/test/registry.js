@@ -15,14 +15,14 @@ import { createServer } from "node:http";
 const records = new Map();
 
 const server = createServer(async (request, response) => {
-  const { pathname, searchParams } = new URL(request.url ?? "/", "http://registry");
-  const path = decodeURIComponent(pathname);
+  // The path stays encoded, so that the service `orders/eu` is no part of `orders`.
+  const { pathname: path, searchParams } = new URL(request.url ?? "/", "http://registry");
   const answer = (/** @type {number} */ status, /** @type {unknown} */ body = null) =>
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
 
   const { authorization = "Bearer secret" } = request.headers;
   if (authorization !== "Bearer secret") return answer(401);
-  // with-backend: if (path.startsWith("/records/")) return answer(200, await serveRecord(pathname, request));
+  // with-backend: if (path.startsWith("/records/")) return answer(200, await serveRecord(path, request));
   if (request.method === "GET") {
     const live = [...records].filter(([key, { expiresAt }]) => key.startsWith(`${path}/`) && expiresAt > Date.now());
     return answer(

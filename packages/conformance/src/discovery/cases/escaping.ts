@@ -1,6 +1,7 @@
 import { check, find, listedIn, show } from "../../verdict.js";
 import { announce, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
+import { keepsNestedServicesApart } from "../context/nested-services.js";
 
 /** Values that an encoding without escapes cuts, or that a parser turns into numbers. */
 const AWKWARD = { link: "https://example.com/a?b=c&d=%20", list: 'a, "b"; c', build: "007" };
@@ -40,4 +41,10 @@ export const escaping = group("escaping", (it) => {
       "fd00:77::9 is listed after its withdrawal: remove the key that you wrote.",
     );
   });
+
+  it(
+    "a service whose name has a separator is listed apart or refused",
+    ["unknownService", "otherServices"],
+    keepsNestedServicesApart,
+  );
 });
