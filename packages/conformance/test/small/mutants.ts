@@ -564,6 +564,23 @@ export const mutants: readonly Mutant[] = [
     /like "orders\/eu" is listed as an instance of "orders": escape the name/,
   ),
   mutant(
+    "lists the records that have arrived when the connection ends",
+    class extends SmallAdapter {
+      override async lookup({ signal }: SessionRequest) {
+        const connection = this.connect(signal);
+        let received = "";
+        connection.socket.on("data", (chunk) => {
+          received += chunk;
+        });
+        await connection.ask({ op: "list" }).catch(() => {});
+        this.close(connection);
+        return (received.match(/\{"host".*?\}\}/g) ?? []).map((record) => JSON.parse(record));
+      }
+    },
+    "a listing waits for all records, or fails if they do not arrive",
+    /of 30 instances were listed .* list nothing until the registry has sent its last record/,
+  ),
+  mutant(
     "reports wrong credentials as an outage",
     class extends SmallAdapter {
       override explained(error: unknown) {

@@ -1,13 +1,19 @@
 import { isHost, isIPv6, isPort, type Listing, type ServiceInstance } from "@rollcall/core";
-import { check, fail, find, listedIn, samePlaces, show } from "../../verdict.js";
+import { check, fail, find, listedIn, outcome, samePlaces, show } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 
-const FIRST = "yield the complete current listing before waiting for changes";
+const FIRST = "yield the complete current listing before waiting for changes, and only when all records have arrived";
 const WHOLE_NAME = "compare the whole name of the service, and end a key prefix with a separator";
 /** Names that a comparison by prefix, suffix or substring takes for the name of the service. */
 const SIMILAR_NAMES = [(service: string) => `${service}-cluster`, (service: string) => `eu-${service}`];
 /** One more than the most common size of a page. */
 const MANY = 101;
+/** The records of so many instances are longer than at least one of the cuts. */
+const SOME = 30;
+/** Lengths in bytes, of which one ends a response among its records, whether or not a handshake comes first. */
+const CUTS = [256, 1024, 4096];
+/** An adapter that does not wait for the last record lists in this time, in milliseconds. Others may still retry. */
+const PARTIAL_MS = 300;
 
 /** The content of listings. */
 export const listings = group("listings", (it) => {
@@ -18,6 +24,28 @@ export const listings = group("listings", (it) => {
       samePlaces(listing, registered),
       `the first listing was ${show(listing)} while ${show(registered)} were registered: ${FIRST}.`,
     );
+  });
+
+  it("a listing waits for all records, or fails if they do not arrive", ["door"], async (context) => {
+    const { door } = context;
+    const registered = await context.addInstances(SOME);
+    // On loopback, all records arrive at once. The cut shows what an adapter does before the last one has arrived.
+    for (const bytes of CUTS) {
+      door.cutAfter(bytes);
+      const [looking, watching] = [await context.create(), await context.create()];
+      const results = await Promise.all([
+        outcome(looking.lookup(), PARTIAL_MS),
+        outcome(context.watch(watching).next(FIRST), PARTIAL_MS),
+      ]);
+      for (const result of results) {
+        if (result.state !== "fulfilled") continue;
+        check(
+          samePlaces(result.value, registered),
+          `${result.value.length} of ${SOME} instances were listed when the response ended after ${bytes} bytes: ` +
+            "list nothing until the registry has sent its last record, and throw if the connection ends before that.",
+        );
+      }
+    }
   });
 
   it("the first listing is empty if no instance is registered", [], async (context) => {
