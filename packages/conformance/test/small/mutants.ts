@@ -67,6 +67,21 @@ class RarelyRenewingAdapter extends SmallAdapter {
   }
 }
 
+/** Closes all its connections when it is idle. */
+class PoolingAdapter extends SmallAdapter {
+  readonly #connections: Connection[] = [];
+
+  override connect(signal?: AbortSignal) {
+    const connection = super.connect(signal);
+    this.#connections.push(connection);
+    return connection;
+  }
+
+  onIdle() {
+    for (const connection of this.#connections.splice(0)) connection.close();
+  }
+}
+
 /** Keeps a client that only dispose closes. */
 class KeepingAdapter extends SmallAdapter {
   #client: Connection | undefined;
@@ -579,6 +594,56 @@ export const mutants: readonly Mutant[] = [
     },
     "a listing waits for all records, or fails if they do not arrive",
     /of 30 instances were listed .* list nothing until the registry has sent its last record/,
+  ),
+  mutant(
+    "keeps the promise of its first connection, even if that has failed",
+    class extends SmallAdapter {
+      #connected: Promise<unknown> | undefined;
+      override async lookup(request: SessionRequest) {
+        this.#connected ??= this.send({ op: "ping" });
+        await this.#connected;
+        return super.lookup(request);
+      }
+    },
+    "a discovery that is first used during an outage works after it",
+    /do not keep the promise of a connection that has failed/,
+  ),
+  mutant(
+    "closes all connections in a withdrawal",
+    class extends PoolingAdapter {
+      override async unregister(self: ServiceInstance) {
+        await super.unregister(self);
+        this.onIdle();
+      }
+    },
+    "a subscription goes on after its discovery has withdrawn an instance",
+    /close a shared client in onIdle, and not in a withdrawal/,
+  ),
+  mutant(
+    "stops all renewals in a withdrawal",
+    class extends SmallAdapter {
+      readonly #stop = new AbortController();
+      override renew(self: ServiceInstance, request: SessionRequest) {
+        return super.renew(self, { ...request, signal: AbortSignal.any([request.signal, this.#stop.signal]) });
+      }
+      override unregister(self: ServiceInstance) {
+        this.#stop.abort();
+        return super.unregister(self);
+      }
+    },
+    "an announcement is still renewed after the other uses of its discovery have ended",
+    /give each announcement its own timer and lease/,
+  ),
+  mutant(
+    "ends its watches only when it is idle",
+    class extends PoolingAdapter {
+      override async *subscribe(request: SessionRequest) {
+        await this.connect().ask({ op: "watch" });
+        yield* super.subscribe(request);
+      }
+    },
+    "subscriptions that end beside an open one leave no connections open",
+    /cancel the watch of a subscription when its signal aborts/,
   ),
   mutant(
     "reports wrong credentials as an outage",

@@ -19,6 +19,7 @@ import { refusals } from "./refusals.js";
 import { removals } from "./removals.js";
 import { renewing } from "./renewing.js";
 import { replacement } from "./replacement.js";
+import { sharing } from "./sharing.js";
 import { watches } from "./watches.js";
 import { withdrawing } from "./withdrawing.js";
 import { writes } from "./writes.js";
@@ -47,5 +48,6 @@ export const CONFORMANCE_GROUPS: readonly ConformanceGroup[] = Object.freeze([
   refusals,
   handles,
   connections,
+  sharing,
   idle,
 ]);

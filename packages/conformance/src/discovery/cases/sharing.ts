@@ -1,0 +1,74 @@
+import { sleep, systemClock } from "@rollcall/core";
+import { outcome } from "../../verdict.js";
+import { looksUpAgain, waitUntil, withdraw } from "../context/announcing-steps.js";
+import { group } from "../context/case-context.js";
+import { DEPARTURE_MS } from "../context/watcher.js";
+import { closes, ROUNDS } from "./connections.js";
+
+/** The uses of one discovery often share a client, which has to outlive each of them. */
+export const sharing = group("a shared client", (it) => {
+  it("a discovery that is first used during an outage works after it", ["unavailability"], async (context) => {
+    const discovery = await context.createWithBaseline();
+    await context.makeUnavailable();
+    await outcome(discovery.lookup(), context.timing.lookupTimeoutMs);
+    await context.restore();
+    await looksUpAgain(
+      context,
+      discovery,
+      "do not keep the promise of a connection that has failed, but connect again",
+    );
+  });
+
+  it(
+    "a subscription goes on after its discovery has withdrawn an instance",
+    ["announce", "changes"],
+    async (context) => {
+      await context.addBaseline();
+      const discovery = await context.createAnnouncer();
+      const watcher = await context.settled(discovery);
+      await withdraw(context, await discovery.announce(context.instance(1)));
+      const expected = [context.baselineInstance, await context.addInstance(2)];
+      await watcher.until(expected, "close a shared client in onIdle, and not in a withdrawal");
+    },
+  );
+
+  it(
+    "an announcement is still renewed after the other uses of its discovery have ended",
+    ["announce", "forget"],
+    async (context) => {
+      await context.addBaseline();
+      const discovery = await context.createAnnouncer();
+      const watcher = await context.settled(discovery);
+      const [leaving, staying] = await Promise.all([
+        discovery.announce(context.instance(1)),
+        discovery.announce(context.instance(2)),
+      ]);
+      await watcher.close();
+      await withdraw(context, leaving);
+      await context.forget(staying.instance);
+      const advice = "give each announcement its own timer and lease, and close a shared client only in onIdle";
+      await waitUntil(context, staying.instance, "listed", context.timing.settleMs, advice);
+    },
+  );
+
+  it("subscriptions that end beside an open one leave no connections open", ["door"], async (context) => {
+    const discovery = await context.createWithBaseline();
+    // Keeps the discovery in use, because onIdle would close what the other subscriptions leave.
+    await context.settled(discovery);
+    const subscribeAndAbort = async () => {
+      const abort = new AbortController();
+      const watcher = await context.settled(discovery, { signal: abort.signal });
+      // Many adapters open their watch only after the first listing.
+      watcher.ask();
+      await sleep(systemClock, DEPARTURE_MS);
+      abort.abort();
+      await watcher.ends("abort ends the iteration");
+    };
+    // A pool may grow once to serve two subscriptions. A leak adds a connection in each round.
+    await subscribeAndAbort();
+    const most = context.door.connections + ROUNDS - 1;
+    for (let round = 0; round < ROUNDS; round++) await subscribeAndAbort();
+    const advice = "cancel the watch of a subscription when its signal aborts, and not only in onIdle or dispose";
+    await closes(context, most, context.timing.settleMs, `${ROUNDS} aborted subscriptions`, advice);
+  });
+});
