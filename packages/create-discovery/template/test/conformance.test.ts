@@ -23,7 +23,7 @@ let services = 0;
 const harness: ConformanceHarness = {
   name: "my-registry",
   quietMs: 300, // two lookups and two renewals, see pollMs below
-  has: ["idle", "options", "readiness", "replacement"],
+  has: ["idle", "options", "readiness", "replacement", "losses"],
   without: {
     order: "the registry lists records in the order of their registration",
     quietWatch: "the plugin only polls", // remove this line when the plugin gets `changes` or `subscribe`
