@@ -64,11 +64,11 @@ export const sharing = group("a shared client", (it) => {
       abort.abort();
       await watcher.ends("abort ends the iteration");
     };
-    // A pool may grow once to serve two subscriptions. A leak adds a connection in each round.
-    await subscribeAndAbort();
-    const most = context.door.connections + ROUNDS - 1;
-    for (let round = 0; round < ROUNDS; round++) await subscribeAndAbort();
+    // A pool may grow to serve two subscriptions, but a leak adds a connection in each round.
+    const rounds = 2 * ROUNDS;
+    const most = context.door.connections + ROUNDS;
+    for (let round = 0; round < rounds; round++) await subscribeAndAbort();
     const advice = "cancel the watch of a subscription when its signal aborts, and not only in onIdle or dispose";
-    await closes(context, most, context.timing.settleMs, `${ROUNDS} aborted subscriptions`, advice);
+    await closes(context, most, context.timing.settleMs, `${rounds} aborted subscriptions`, advice);
   });
 });

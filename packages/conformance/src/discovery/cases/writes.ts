@@ -1,3 +1,4 @@
+import { sleep, systemClock } from "@rollcall/core";
 import { check, outcome } from "../../verdict.js";
 import { announce, looksUpAgain, setReady, waitUntil } from "../context/announcing-steps.js";
 import { type CaseContext, group } from "../context/case-context.js";
@@ -44,13 +45,11 @@ export const writes = group("unconfirmed writes", (it) => {
     ["announce", "door"],
     async (context) => {
       const { door } = context;
-      // The door would deliver the withheld request when it opens, so the cut discards it.
-      await withdrawDuring(
-        context,
-        () => door.stall(),
-        CONFIRM,
-        () => door.cut(),
-      );
+      const discardRequest = async () => {
+        await sleep(systemClock, DEPARTURE_MS);
+        door.cut(); // otherwise, the door delivers the request when it opens
+      };
+      await withdrawDuring(context, () => door.stall(), CONFIRM, discardRequest);
     },
   );
 
@@ -63,16 +62,20 @@ export const writes = group("unconfirmed writes", (it) => {
 });
 
 /** Whether a write resolves during the present fault. Ends the fault afterwards. */
-async function resolves(context: CaseContext, write: PromiseLike<unknown>, ifResolved = () => {}): Promise<boolean> {
+async function resolves(
+  context: CaseContext,
+  write: PromiseLike<unknown>,
+  ifResolved?: () => unknown,
+): Promise<boolean> {
   const hasResolved = (await outcome(write, AT_ONCE_MS)).state === "fulfilled";
-  if (hasResolved) ifResolved();
+  if (hasResolved) await ifResolved?.();
   await context.restore();
   await outcome(write, context.timing.settleMs);
   return hasResolved;
 }
 
 /** A withdrawal may resolve without a response if the record ends with its connection, so the listing decides. */
-async function withdrawDuring(context: CaseContext, fault: () => unknown, advice: string, ifResolved?: () => void) {
+async function withdrawDuring(context: CaseContext, fault: () => unknown, advice: string, ifResolved?: () => unknown) {
   const announcement = await announce(context, context.instance(1));
   await fault();
   if (!(await resolves(context, announcement[Symbol.asyncDispose](), ifResolved))) return;
