@@ -83,6 +83,7 @@ export const announcing: readonly BrokenAdapter[] = [
       "other discoveries list the announced id and metadata",
       "an announced instance is registered again after the registry lost it",
       "an announcement is renewed again after an outage",
+      "an announcement is still renewed after the other uses of its discovery have ended",
     ],
   },
   {
@@ -125,7 +126,10 @@ export const announcing: readonly BrokenAdapter[] = [
     make: (options) => new Unrenewed(options),
     rejectedBy: "an announced instance is registered again after the registry lost it",
     says: /when a renewal finds that the registry has forgotten the instance, register it again/,
-    also: ["an announcement is renewed again after an outage"],
+    also: [
+      "an announcement is renewed again after an outage",
+      "an announcement is still renewed after the other uses of its discovery have ended",
+    ],
   },
   {
     that: "keeps only the latest announcement",
@@ -157,6 +161,8 @@ export const announcing: readonly BrokenAdapter[] = [
       "a withdrawn instance stays unlisted",
       "a renewal in flight does not register a withdrawn instance again",
       "an instance can be announced again after it was withdrawn",
+      "a subscription goes on after its discovery has withdrawn an instance",
+      "a withdrawal during an outage does not resolve while the instance is listed",
     ],
   },
   {
@@ -214,6 +220,7 @@ export const announcing: readonly BrokenAdapter[] = [
       "instances without ids that share a host or a port are announced apart",
       "a withdrawn instance is no longer listed",
       "a withdrawn instance stays unlisted",
+      "a subscription goes on after its discovery has withdrawn an instance",
     ],
   },
   {

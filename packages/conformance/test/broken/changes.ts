@@ -169,7 +169,7 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a new instance is listed together with the existing ones",
     says: /the last listing was \{10\.77\.0\.2:7002\}: after each change yield the complete listing/,
-    also: 27,
+    also: 28,
   },
   {
     that: "never removes an instance",
@@ -182,7 +182,7 @@ export const changes: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a removed instance is no longer listed",
     says: /remove instances that the mechanism no longer lists/,
-    also: 13,
+    also: 14,
   },
   {
     that: "repeats the last listing instead of an empty one",
@@ -255,7 +255,7 @@ export const changes: readonly BrokenAdapter[] = [
     make: throttling,
     rejectedBy: "a subscription yields the final listing after a burst of changes",
     says: /changes that come while one is being handled must not be lost/,
-    also: 11,
+    also: 12,
   },
   {
     that: "queues listings for a slow consumer",

@@ -271,6 +271,7 @@ export const failures: readonly BrokenAdapter[] = [
       "dispose leaves nothing registered while announce is in flight",
       "an announcement is renewed again after an outage",
       "announce leaves nothing registered if its signal aborts while the backend writes",
+      "announce does not resolve while the backend does not respond",
     ],
   },
 ];

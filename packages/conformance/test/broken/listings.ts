@@ -105,7 +105,7 @@ export const listings: readonly BrokenAdapter[] = [
     make: reading((instance) => ({ ...instance, port: String(instance.port) })),
     rejectedBy: "every listed instance has a valid host and port",
     says: /port is "7001": give a whole number/,
-    also: 14,
+    also: 15,
   },
   {
     that: "lists duplicates",

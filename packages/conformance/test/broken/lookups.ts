@@ -62,6 +62,8 @@ export const lookups: readonly BrokenAdapter[] = [
       "instances without ids that share a host or a port are announced apart",
       "an announced instance is registered again after the registry lost it",
       "an announcement is renewed again after an outage",
+      "a discovery that is first used during an outage works after it",
+      "an announcement is still renewed after the other uses of its discovery have ended",
     ],
   },
   {
