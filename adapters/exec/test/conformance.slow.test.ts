@@ -50,7 +50,7 @@ const harness: ConformanceHarness = {
 };
 
 // The other groups test the polling of core.
-const groups = onlyGroups("identity", "listings", "lookup", "failures", "malformed records", "handles");
+const groups = onlyGroups("identity", "listings", "lookup", "failures", "malformed records", "escaping", "handles");
 
 if (process.platform === "win32") it.skip("exec: discovery conformance needs cat");
 else discoveryConformance(groups, harness);

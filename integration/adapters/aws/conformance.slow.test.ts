@@ -21,7 +21,7 @@ for (const [create, kind, without] of [
   [cloudMapDiscovery, INSTANCES, {}],
 ] as const) {
   // All three share the code that polls and connects.
-  const differing = onlyGroups("identity", "listings", "changes", "credentials", "malformed records");
+  const differing = onlyGroups("identity", "listings", "changes", "credentials", "malformed records", "escaping");
   discoveryConformance(kind === TASKS ? runner : differing, {
     name: create.name,
     has: ["idle", "options"],

@@ -2,7 +2,16 @@ import { onlyGroups } from "../../../packages/conformance/test/support/vitest-ru
 import { consulConformance } from "./conformance.ts";
 
 // The variants differ only in how they register.
-const REGISTERING = ["announcing", "renewing", "withdrawing", "readiness", "replacement", "removed or lost"];
+const REGISTERING = [
+  "announcing",
+  "escaping",
+  "renewing",
+  "withdrawing",
+  "readiness",
+  "unconfirmed writes",
+  "replacement",
+  "removed or lost",
+];
 
 consulConformance(onlyGroups(...REGISTERING), "consul with TCP checks");
 consulConformance(onlyGroups(...REGISTERING, "handles", "connections"), "consul without an agent");

@@ -3,7 +3,7 @@ import { freePort } from "../../harness/ports.ts";
 import { natsConformance } from "./conformance.ts";
 import { newNats, oldNats } from "./versions.ts";
 
-await natsConformance(onlyGroups("listings", "changes", "announcing"), oldNats);
+await natsConformance(onlyGroups("listings", "changes", "announcing", "escaping"), oldNats);
 
 const overWebSocket = { ...newNats, name: `${newNats.name} over WebSocket` };
 await natsConformance(onlyGroups("disposal", "failures", "handles", "connections"), overWebSocket, await freePort());

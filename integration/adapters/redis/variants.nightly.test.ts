@@ -3,4 +3,4 @@ import { redisConformance } from "./conformance.ts";
 import { valkey } from "./versions.ts";
 
 // These groups use each command of the adapter, and the errors of a login.
-await redisConformance(onlyGroups("listings", "credentials", "announcing", "replacement"), valkey);
+await redisConformance(onlyGroups("listings", "credentials", "announcing", "escaping", "replacement"), valkey);
