@@ -10,6 +10,16 @@ import { RedisInstrumentation } from "@opentelemetry/instrumentation-redis";
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
 import { register } from "../../../../packages/opentelemetry/test/support/register.ts";
 
+/** The instrumentation does not list the driver 8 yet, although the methods that it wraps are the same. */
+class ForNewestMongodb extends MongoDBInstrumentation {
+  override init() {
+    const modules = super.init();
+    for (const part of modules.flatMap((module) => [module, ...module.files]))
+      part.supportedVersions = part.supportedVersions.map((range) => range.replace("<8", "<9"));
+    return modules;
+  }
+}
+
 const [adapter = "", json = "", port] = process.argv.slice(2);
 const options = JSON.parse(json);
 const exporter = new InMemorySpanExporter();
@@ -17,7 +27,7 @@ const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({
 register(provider);
 new PgInstrumentation({ addSqlCommenterCommentToQueries: true, enableTraceContextPropagation: true });
 new MySQL2Instrumentation({ addSqlCommenterCommentToQueries: true });
-new MongoDBInstrumentation({ requireParentSpan: false });
+new ForNewestMongodb({ requireParentSpan: false });
 new RedisInstrumentation();
 new HttpInstrumentation();
 new NetInstrumentation();
