@@ -45,7 +45,14 @@ for (const { name, program } of natsVersions) {
       await client.lists([]);
     });
 
-    it("may contain the name of the first server when another one has to take over", async ({ onTestFinished }) => {
+    it("may contain the name of the first server when another one has to take over", async ({
+      onTestFinished,
+      skip,
+    }) => {
+      skip(
+        name === "NATS 2.9",
+        "it advertises other servers only before the TLS handshake, where the client ignores them",
+      );
       const authority = await Authority.create(onTestFinished);
       const { certificateFile, keyFile } = await authority.issue("server", "DNS:localhost");
       const routes = [await freePort(), await freePort()];

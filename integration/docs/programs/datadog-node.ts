@@ -1,10 +1,17 @@
 /** A node under dd-trace, whose application has queries of its own if the backend is PostgreSQL. */
+import { registerHooks } from "node:module";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import tracer from "dd-trace";
 import pg from "pg";
 import { readSetup } from "../../harness/processes/parent.ts";
 import { type MonitoredSetup, serveRoutes, startMonitored } from "../support/monitored-node.ts";
+
+// As the guide says, the program has the version of OpenTelemetry's API that dd-trace accepts.
+const parentURL = import.meta.resolve("dd-trace");
+registerHooks({
+  resolve: (name, context, next) => next(name, name === "@opentelemetry/api" ? { ...context, parentURL } : context),
+});
 
 const setup = readSetup<MonitoredSetup>();
 const pool = new pg.Pool({ connectionString: (setup.adapter.options as { url: string }).url });
