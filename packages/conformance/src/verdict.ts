@@ -3,16 +3,23 @@ import { formatEndpoint, isDiscoveryError, type Listing, type ServiceInstance } 
 
 /** Fails the case. The message says what happened and what the author of the adapter should change. */
 export function fail(message: string): never {
-  throw new AssertionError({ message, stackStartFn: fail });
+  throw failure({ message, stackStartFn: fail });
 }
 
 /** Fails the case because a wait has run out of time. The `operator` of the error tells that from a wrong result. */
 export function timeOut(message: string): never {
-  throw new AssertionError({ message, operator: "timeout", stackStartFn: timeOut });
+  throw failure({ message, operator: "timeout", stackStartFn: timeOut });
 }
 
 export function check(condition: unknown, message: string): asserts condition {
-  if (!condition) throw new AssertionError({ message, stackStartFn: check });
+  if (!condition) throw failure({ message, stackStartFn: check });
+}
+
+function failure(options: ConstructorParameters<typeof AssertionError>[0]): AssertionError {
+  const error = new AssertionError(options);
+  // Node.js stores the name of a diff mode here, which vitest would print as if it were a diff.
+  Reflect.deleteProperty(error, "diff");
+  return error;
 }
 
 /** The state of a promise after some time. */
