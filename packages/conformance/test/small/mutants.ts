@@ -251,6 +251,22 @@ export const mutants: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "reads a shared index and writes it back without a condition",
+    class extends SmallAdapter {
+      override async lookup(request: Pick<SessionRequest, "signal">) {
+        return (await super.lookup(request)).flat();
+      }
+      override async register(self: ServiceInstance, signal: AbortSignal) {
+        const index = await this.lookup({ signal });
+        await sleep(systemClock, this.options.renewMs, signal);
+        await this.send({ op: "put", key: "index", value: [...index, self] }, signal);
+      }
+      override async renew() {}
+    },
+    "instances that are announced at the same time are all listed",
+    /such as an index, change it atomically(?!.*without\.ports)/,
+  ),
+  mutant(
     "fails to withdraw a record that is gone",
     class extends SmallAdapter {
       constructor(options: SmallOptions) {

@@ -92,6 +92,19 @@ export const announcing = group("announcing", (it) => {
     },
   );
 
+  it("instances that are announced at the same time are all listed", ["announce"], async (context) => {
+    const instances = context.instances(3);
+    const observer = await context.create();
+    await Promise.all(instances.map((self) => announce(context, self)));
+    // Only one lookup, because a renewal may repair what a race has lost.
+    const found = await observer.lookup();
+    check(
+      samePlaces(found, instances),
+      `${show(found)} is listed after ${show(instances)} were announced at the same time: if nodes share a record, ` +
+        "such as an index, change it atomically, or with a conditional write that you repeat after a conflict.",
+    );
+  });
+
   it(
     "instances without ids that share a host or a port are announced apart",
     ["announce", "ports"],
@@ -110,10 +123,9 @@ export const announcing = group("announcing", (it) => {
             "because a server has no id.",
         );
       };
-      const [leaving] = await Promise.all([
-        announce(context, { host, port }),
-        ...staying.map((self) => announce(context, self)),
-      ]);
+      // One after the other, so that a race between announcements is not blamed on the key.
+      const leaving = await announce(context, { host, port });
+      for (const self of staying) await announce(context, self);
       await isListed([{ host, port }, ...staying]);
       await withdraw(context, leaving);
       await isListed(staying);
