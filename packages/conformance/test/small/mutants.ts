@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import {
   DiscoveryError,
   formatEndpoint,
@@ -649,6 +650,21 @@ export const mutants: readonly Mutant[] = [
     },
     "an announcement is still renewed after the other uses of its discovery have ended",
     /give each announcement its own timer and lease/,
+  ),
+  mutant(
+    "uses the connection of an aborted lookup again",
+    class extends PoolingAdapter {
+      #client: Connection | undefined;
+      override async lookup({ signal }: SessionRequest) {
+        this.#client ??= this.connect();
+        const response = once(this.#client.socket, "data", { signal });
+        this.#client.ask({ op: "list" }).catch(() => {});
+        const [lines] = await response;
+        return JSON.parse(lines.split("\n")[0]).values;
+      }
+    },
+    "a lookup does not get the response to an aborted lookup",
+    /close the connection of an aborted request/,
   ),
   mutant(
     "ends its watches only when it is idle",

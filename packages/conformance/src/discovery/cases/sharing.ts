@@ -1,9 +1,12 @@
-import { sleep, systemClock } from "@rollcall/core";
-import { outcome } from "../../verdict.js";
+import { isDiscoveryError, sleep, systemClock } from "@rollcall/core";
+import { check, fail, outcome, samePlaces, show, showError } from "../../verdict.js";
 import { looksUpAgain, waitUntil, withdraw } from "../context/announcing-steps.js";
 import { group } from "../context/case-context.js";
 import { DEPARTURE_MS } from "../context/watcher.js";
 import { closes, ROUNDS } from "./connections.js";
+
+/** In each direction. After one and a half times this delay, the response to a request is inside the proxy. */
+const LATENCY_MS = 60;
 
 /** The uses of one discovery often share a client, which has to outlive each of them. */
 export const sharing = group("a shared client", (it) => {
@@ -50,6 +53,42 @@ export const sharing = group("a shared client", (it) => {
       await waitUntil(context, staying.instance, "listed", context.timing.settleMs, advice);
     },
   );
+
+  it("a lookup does not get the response to an aborted lookup", ["changes", "door"], async (context) => {
+    const { door } = context;
+    const { lookupTimeoutMs, releaseMs, settleMs } = context.timing;
+    await context.addBaseline();
+    // A poll could take the connection of the aborted lookup, and the subscription keeps onIdle from closing it.
+    const discovery = await context.createWithoutPolling();
+    await context.settled(discovery);
+    await discovery.lookup();
+
+    door.delay(LATENCY_MS);
+    const abort = new AbortController();
+    const aborted = discovery.lookup({ signal: abort.signal });
+    await outcome(aborted, 1.5 * LATENCY_MS);
+    door.stall();
+    abort.abort();
+    await outcome(aborted, releaseMs);
+    // The withheld response lacks this instance.
+    const expected = [context.baselineInstance, await context.addInstance(1)];
+    const next = outcome(discovery.lookup(), lookupTimeoutMs + settleMs);
+    await sleep(systemClock, DEPARTURE_MS);
+    await door.open();
+
+    const seen = await next;
+    const advice = "close the connection of an aborted request, or else the next request reads its response";
+    if (seen.state === "fulfilled") {
+      check(
+        samePlaces(seen.value, expected),
+        `lookup returned ${show(seen.value)} instead of ${show(expected)}: ${advice}.`,
+      );
+    } else if (seen.state === "rejected") {
+      // A client may still be reconnecting, and on a busy machine the stall can use up the timeout.
+      if (isDiscoveryError(seen.reason) && ["UNAVAILABLE", "TIMED_OUT"].includes(seen.reason.code)) return;
+      fail(`lookup failed with ${showError(seen.reason)}: ${advice}.`);
+    }
+  });
 
   it("subscriptions that end beside an open one leave no connections open", ["door"], async (context) => {
     const discovery = await context.createWithBaseline();
