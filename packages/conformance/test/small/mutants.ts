@@ -667,6 +667,22 @@ export const mutants: readonly Mutant[] = [
     /close the connection of an aborted request/,
   ),
   mutant(
+    "has no error listener on an idle connection",
+    class extends PoolingAdapter {
+      override async lookup() {
+        const connection = this.connect();
+        const listing = await connection.ask({ op: "list" });
+        connection.socket.removeAllListeners("error");
+        // Keeps the uncaught error from failing the test run. Monitors still see it.
+        process.setUncaughtExceptionCaptureCallback(() => {});
+        connection.socket.on("close", () => process.setUncaughtExceptionCaptureCallback(null));
+        return listing as InstanceLike[];
+      }
+    },
+    "the reset of an idle connection causes no uncaught error",
+    /ECONNRESET.*listen for "error" on each socket/,
+  ),
+  mutant(
     "ends its watches only when it is idle",
     class extends PoolingAdapter {
       override async *subscribe(request: SessionRequest) {

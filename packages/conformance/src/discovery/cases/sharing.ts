@@ -90,6 +90,25 @@ export const sharing = group("a shared client", (it) => {
     }
   });
 
+  it("the reset of an idle connection causes no uncaught error", ["door"], async (context) => {
+    const { door } = context;
+    await context.addBaseline();
+    const discovery = await context.createWithoutPolling();
+    await context.settled(discovery);
+    await discovery.lookup();
+    const uncaught = Promise.withResolvers<Error>();
+    // A monitor leaves the handling of the error to the test runner.
+    process.on("uncaughtExceptionMonitor", uncaught.resolve);
+    door.cut();
+    const seen = await outcome(uncaught.promise, DEPARTURE_MS);
+    process.off("uncaughtExceptionMonitor", uncaught.resolve);
+    if (seen.state !== "fulfilled") return;
+    fail(
+      `${showError(seen.value)} was not caught, and would end the process: listen for "error" on each socket or ` +
+        "client for as long as it is open, also between requests.",
+    );
+  });
+
   it("subscriptions that end beside an open one leave no connections open", ["door"], async (context) => {
     const discovery = await context.createWithBaseline();
     // Keeps the discovery in use, because onIdle would close what the other subscriptions leave.
