@@ -58,7 +58,7 @@ export const announcing: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "other discoveries list an announced instance",
     says: /after announce had resolved: announce resolves once the mechanism lists the instance for others/,
-    also: 6,
+    also: 7,
   },
   {
     that: "announces without metadata",

@@ -79,6 +79,6 @@ export const identity: readonly BrokenAdapter[] = [
     make: (options) => replaced(new HandWrittenDiscovery(options), { announce: undefined as never }),
     rejectedBy: "the discovery can announce unless the harness rules it out",
     says: /declare without\.announce/,
-    also: 29,
+    also: 30,
   },
 ];

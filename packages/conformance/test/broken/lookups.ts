@@ -25,6 +25,7 @@ export const lookups: readonly BrokenAdapter[] = [
     says: /lookup returned \{.*\} while \{.*\} were registered: read the whole answer/,
     also: [
       "a listing of more than 100 instances is complete",
+      "instances that are announced at the same time are all listed",
       "instances without ids that share a host or a port are announced apart",
       "lookup and subscribe return the same instances",
       "one discovery can announce two instances",
