@@ -42,6 +42,19 @@ describe("a turn scheduler", () => {
     }
   });
 
+  it("a single loop that awaits each step continues in later turns", async () => {
+    const { clock, turns, until } = setUp();
+    let done = 0;
+    void (async () => {
+      for (; done < 1_000; done++) {
+        await turns.step();
+        clock.work(1);
+      }
+    })();
+    await until(() => done === 1_000);
+    expect(clock.longestTurnMs).toBeLessThanOrEqual(TURN_MS);
+  });
+
   it("the reactions of promises that steps settle count towards the time of a turn", async () => {
     const { clock, turns, until } = setUp();
     let done = 0;
