@@ -10,6 +10,7 @@ import { Processes } from "./lib/processes.ts";
 import { inTurns } from "./lib/rounds.ts";
 import { verdicts } from "./lib/verdicts.ts";
 import type * as MoleculerNode from "./pool/moleculer-node.ts";
+import { measureRegistrations } from "./pool/registrations.ts";
 import type * as RollcallNode from "./pool/rollcall-node.ts";
 
 const WORKERS = 3;
@@ -34,6 +35,7 @@ await benchmark(OPTIONS, async ({ rounds, seconds }) => {
   await measureSlowWorker(rollcall, moleculer, Math.ceil(rounds / 3), seconds * 4_000);
   await measureRollingRestart(rollcall);
   for (const isIdempotent of [false, true]) await measureKill(rollcall, isIdempotent);
+  await measureRegistrations();
 });
 
 async function startRollcall(processes: Processes) {

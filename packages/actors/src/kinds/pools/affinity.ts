@@ -5,8 +5,8 @@ export function hashOf(text: string): number {
 }
 
 /** Rendezvous hashing: when an actor comes or goes, only its own keys move. */
-export function highest<Actor extends { readonly hash: number }>(
-  actors: readonly Actor[],
+export function highest<Actor extends { readonly hash: number; readonly id: object }>(
+  actors: Iterable<Actor>,
   key: number,
   tried?: ReadonlySet<Actor>,
 ) {
@@ -15,7 +15,9 @@ export function highest<Actor extends { readonly hash: number }>(
   for (const actor of actors) {
     const mixed = Math.imul(actor.hash ^ key, 0x85ebca6b);
     const weight = Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35);
-    if ((best !== undefined && weight <= bestWeight) || tried?.has(actor)) continue;
+    if ((best !== undefined && weight < bestWeight) || tried?.has(actor)) continue;
+    // Two hashes can be equal, and nodes learn of the actors in different orders.
+    if (best !== undefined && weight === bestWeight && String(actor.id) > String(best.id)) continue;
     best = actor;
     bestWeight = weight;
   }

@@ -1,23 +1,20 @@
 import { Candidate, Chooser, Level, type Outcome } from "@rollcall/core/traffic/internal";
 import type { UniqueNode } from "@rollcall/membership";
 import { isLiving } from "@rollcall/membership/internal";
-import {
-  ActorId,
-  type ActorServices,
-  type AnyActorRef,
-  actorId,
-  QUERY_SUFFIX,
-  STREAM_SUFFIX,
-  shapeOf,
-  type Target,
-} from "../../kernel/index.js";
+import { ActorId, type ActorServices, actorId, type Target } from "../../kernel/index.js";
 import { DRAINING_KEY, UNPROVEN_KEY } from "../../sharding/index.js";
 import type { PoolExplanation } from "../extensions/explanations.js";
+import type { RegisteredActor } from "../receptionist/key-listing.js";
 import { hashOf, highest } from "./affinity.js";
+import { PoolMethods } from "./pool-methods.js";
 import { pooledId } from "./withdrawal.js";
 
 /** Stricter than the rules for servers: most actors handle one call at a time, and their streams are no load. */
 const RULES = { overload: 1, maxShare: Infinity, prefersIdle: true, minReady: 1 };
+
+/** The actors among which a call with an affinity chooses. */
+const GROUPS = ["near", "staying", "leaving"] as const;
+type Group = (typeof GROUPS)[number];
 
 /** How a reference chooses. */
 export interface Preference {
@@ -63,27 +60,26 @@ export class PooledActor extends Candidate {
  */
 export class PoolActors {
   readonly #runtime: ActorServices;
-  readonly #lookup: () => readonly AnyActorRef[];
   readonly #key: string;
   readonly #chooser: Chooser<PooledActor>;
   /** Actors on leaving nodes handle calls until their handover is complete. */
   readonly #levels = { staying: new Level(false, 0), leaving: new Level(true, 0) };
-  #callable: Readonly<Record<"near" | "staying" | "leaving", readonly PooledActor[]>> = {
-    near: [],
-    staying: [],
-    leaving: [],
+  readonly #callable = {
+    near: new Set<PooledActor>(),
+    staying: new Set<PooledActor>(),
+    leaving: new Set<PooledActor>(),
   };
-  #listing: readonly AnyActorRef[] = [];
-  #actors = new Map<AnyActorRef, PooledActor>();
-  /** For each method of the last actors that were listed, whether it is a generator. */
-  #streams = new Map<string, boolean>();
-  #queries: Set<string> | undefined;
-  #className: string | undefined;
+  readonly #actors = new Map<RegisteredActor, PooledActor>();
+  /** The number of actors on each node, by its id. */
+  readonly #nodes = new Map<string, number>();
+  readonly #methods = new PoolMethods();
+  /** The registrations that have begun or ended since the last call. */
+  readonly #changed = new Set<RegisteredActor>();
+  /** Whether all actors have to be placed again. */
   #isStale = true;
 
-  constructor(runtime: ActorServices, key: string, lookup: () => readonly AnyActorRef[]) {
+  constructor(runtime: ActorServices, key: string) {
     this.#runtime = runtime;
-    this.#lookup = lookup;
     this.#key = key;
     this.#chooser = new Chooser({ ...RULES, clock: runtime.node.clock, random: runtime.node.random });
     this.#chooser.levels = [this.#levels.staying, this.#levels.leaving];
@@ -91,27 +87,35 @@ export class PoolActors {
 
   /** Undefined unless this process has the class. */
   get className(): string | undefined {
-    return this.#className;
+    return this.#methods.className;
   }
 
-  /** Must be called when the listing, a member or a connection has changed. */
+  /** Must be called with the registrations that have begun or ended. */
+  follow(changed: readonly RegisteredActor[]): void {
+    for (const registered of changed) {
+      if (registered.isListed === this.#actors.has(registered)) this.#changed.delete(registered);
+      else this.#changed.add(registered);
+    }
+  }
+
+  /** Must be called when a member or a connection has changed. */
   invalidate(): void {
     this.#isStale = true;
   }
 
   /** Undefined if no actor with this method is known. */
   isStream(method: string): boolean | undefined {
-    if (this.#isStale) this.#refresh();
-    return this.#streams.get(method);
+    this.#refresh();
+    return this.#methods.isStream(method);
   }
 
   /** False until the pool has seen an actor. */
   isQuery(method: string): boolean {
-    return this.#queries?.has(method) === true;
+    return this.#methods.isQuery(method);
   }
 
   all(): PooledActor[] {
-    if (this.#isStale) this.#refresh();
+    this.#refresh();
     return [...this.#actors.values()];
   }
 
@@ -121,7 +125,7 @@ export class PoolActors {
     tried?: ReadonlySet<PooledActor>,
     idle?: PooledActor,
   ): PooledActor | undefined {
-    if (this.#isStale) this.#refresh();
+    this.#refresh();
     if (idle?.isStaying && !tried?.has(idle)) return idle;
     if (affinity === undefined)
       return this.#chooser.pick(preferZone, tried?.size ? (each) => !tried.has(each) : undefined);
@@ -171,24 +175,58 @@ export class PoolActors {
   /** Why no actor takes a call, as part of a sentence. */
   whyNone(): string {
     const { member, self, situation } = this.#runtime.node;
-    const { length } = this.#lookup();
+    const { length } = this.all();
     if (length > 0) return `its registered actors (${length}) are unreachable, leaving or stopped`;
     if (member(self.id)?.status === "up") return "no actor is registered under this key";
     return `no actor is registered on this node, which is not up (${situation().message.replace(/\.$/, "")})`;
   }
 
   #refresh(): void {
-    const { member, self } = this.#runtime.node;
+    if (!this.#isStale && this.#changed.size === 0) return;
+    const added = this.#takeChanges();
+    const actors = this.#isStale ? this.#actors.values() : added;
     this.#isStale = false;
-    const listing = this.#lookup();
-    if (listing !== this.#listing) this.#list(listing);
+    this.#place(actors);
+  }
+
+  /** @returns the new actors */
+  #takeChanges(): PooledActor[] {
+    const added: PooledActor[] = [];
+    for (const registered of this.#changed) {
+      const known = this.#actors.get(registered);
+      if (registered.isListed === (known !== undefined)) continue;
+      if (known === undefined) {
+        const actor = new PooledActor(this.#runtime, this.#key, actorId(registered.ref));
+        this.#actors.set(registered, actor);
+        added.push(actor);
+      } else {
+        this.#actors.delete(registered);
+        this.#exclude(known);
+      }
+      this.#count(registered, known === undefined ? 1 : -1);
+    }
+    if (this.#changed.size > 0) this.#methods.read();
+    this.#changed.clear();
+    return added;
+  }
+
+  #count({ origin, ref }: RegisteredActor, change: 1 | -1): void {
+    this.#methods.count(ref, change);
+    const before = this.#nodes.get(origin) ?? 0;
+    if (before + change === 0) this.#nodes.delete(origin);
+    else this.#nodes.set(origin, before + change);
+    // Whether the actors of an unproven node get calls depends on which other nodes have actors.
+    if (before === 0 || before + change === 0) this.#isStale = true;
+  }
+
+  #place(actors: Iterable<PooledActor>): void {
+    const { member, self } = this.#runtime.node;
     const zoneOf = (node: UniqueNode) => member(node.id)?.attributes?.zone;
     const zone = zoneOf(self);
     const draining = this.#runtime.advertised(DRAINING_KEY);
     const unproven = this.#runtime.advertised(UNPROVEN_KEY);
-    const hasProven = [...this.#actors.values()].some(({ id }) => !unproven.has(id.node.id) && this.#isThere(id.node));
-    const callable: Record<"near" | "staying" | "leaving", PooledActor[]> = { near: [], staying: [], leaving: [] };
-    for (const actor of this.#actors.values()) {
+    const hasProven = this.#nodes.keys().some((id) => !unproven.has(id) && this.#isThere(id));
+    for (const actor of actors) {
       const { node } = actor.id;
       if (!this.#canCall(node) || (hasProven && unproven.has(node.id))) {
         this.#exclude(actor);
@@ -196,43 +234,27 @@ export class PoolActors {
       }
       // Only for nodes of 3a93563f: an unproven node advertises that it drains, although it stays.
       const isDraining = draining.has(node.id) && !unproven.has(node.id);
-      const status = member(node.id)?.status === "leaving" || isDraining ? "leaving" : "staying";
-      actor.isStaying = status === "staying";
-      const isNear = actor.isStaying && zone !== undefined && zoneOf(node) === zone;
-      callable[status].push(actor);
-      if (isNear) callable.near.push(actor);
-      this.#chooser.place(actor, this.#levels[status][isNear ? "near" : "far"]);
+      const isLeaving = member(node.id)?.status === "leaving" || isDraining;
+      const isNear = !isLeaving && zone !== undefined && zoneOf(node) === zone;
+      this.#mark(actor, { near: isNear, staying: !isLeaving, leaving: isLeaving });
+      this.#chooser.place(actor, this.#levels[isLeaving ? "leaving" : "staying"][isNear ? "near" : "far"]);
     }
-    this.#callable = callable;
   }
 
   #exclude(actor: PooledActor): void {
-    actor.isStaying = false;
+    this.#mark(actor, { near: false, staying: false, leaving: false });
     this.#chooser.place(actor, undefined);
   }
 
-  #list(listing: readonly AnyActorRef[]): void {
-    const known = this.#actors;
-    this.#listing = listing;
-    this.#actors = new Map(
-      listing.map((ref) => [ref, known.get(ref) ?? new PooledActor(this.#runtime, this.#key, actorId(ref))]),
-    );
-    for (const [ref, actor] of known) if (!this.#actors.has(ref)) this.#exclude(actor);
-    if (listing.length === 0) return;
-    this.#streams = new Map();
-    this.#queries = undefined;
-    for (const { className, key } of new Set(listing.map(shapeOf))) {
-      this.#className ??= className ?? undefined;
-      for (const each of key.split(",")) {
-        if (each.endsWith(QUERY_SUFFIX))
-          this.#queries = new Set(this.#queries).add(each.slice(0, -QUERY_SUFFIX.length));
-        const isStream = each.endsWith(STREAM_SUFFIX);
-        this.#streams.set(isStream ? each.slice(0, -STREAM_SUFFIX.length) : each, isStream);
-      }
+  #mark(actor: PooledActor, isIn: Readonly<Record<Group, boolean>>): void {
+    actor.isStaying = isIn.staying;
+    for (const group of GROUPS) {
+      if (isIn[group]) this.#callable[group].add(actor);
+      else this.#callable[group].delete(actor);
     }
   }
 
-  #isThere({ id }: UniqueNode): boolean {
+  #isThere(id: string): boolean {
     const { hasLeft, member } = this.#runtime.node;
     const known = member(id);
     return known?.reachability === "reachable" && isLiving(known) && !hasLeft(id);
@@ -242,7 +264,7 @@ export class PoolActors {
   #canCall(node: UniqueNode): boolean {
     const { isConnected, reach, self } = this.#runtime.node;
     if (node.id === self.id) return true;
-    if (!this.#isThere(node)) return false;
+    if (!this.#isThere(node.id)) return false;
     if (isConnected(node.id)) return true;
     reach(node);
     return false;

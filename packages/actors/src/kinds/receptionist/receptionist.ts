@@ -13,7 +13,7 @@ import {
   shapeOf,
   targetOf,
 } from "../../kernel/index.js";
-import { KeyListing } from "./key-listing.js";
+import { KeyListing, type RegisteredActor } from "./key-listing.js";
 import type { Receptionist, ReceptionistExplanation, ReceptionKey, RegistrationHandle } from "./reception-key.js";
 import type { LogChange, Registration } from "./registration-log.js";
 import { PUSH_SPACING_MS, Replication } from "./replication.js";
@@ -31,7 +31,7 @@ export class NodeReceptionist implements Receptionist {
   readonly #replication: Replication;
   readonly #lists = new Map<string, KeyListing>();
   /** By key. They are not part of a listing, because a type of workers observes many keys that are mostly empty. */
-  readonly #observers = new Map<string, Set<() => void>>();
+  readonly #observers = new Map<string, Set<Observer>>();
   /** Registrations of this node by actor and key, with the function that ends each one. */
   readonly #own = new Map<string, () => void>();
   /** Checked after each received message. */
@@ -131,8 +131,12 @@ export class NodeReceptionist implements Receptionist {
     return this.#lists.get(key)?.names ?? new Map();
   }
 
+  registered(key: string): readonly RegisteredActor[] {
+    return this.#lists.get(key)?.actors ?? [];
+  }
+
   /** Calls `listener` after each change under a key. @returns a function that removes the listener */
-  observe(key: string, listener: () => void): () => void {
+  observe(key: string, listener: Observer): () => void {
     const observers = this.#observers.getOrInsertComputed(key, () => new Set());
     observers.add(listener);
     return () => {
@@ -226,14 +230,16 @@ export class NodeReceptionist implements Receptionist {
   }
 
   #changed(origin: string, { added, removed }: LogChange): void {
-    for (const registration of removed) this.#list(registration.key).remove(origin, registration);
-    for (const registration of added) this.#list(registration.key).add(origin, registration);
-    for (const key of new Set([...removed, ...added].map((registration) => registration.key))) {
+    const changed = [
+      ...removed.flatMap((registration) => this.#lists.get(registration.key)?.remove(origin, registration) ?? []),
+      ...added.map((registration) => this.#list(registration.key).add(origin, registration)),
+    ];
+    for (const [key, actors] of Map.groupBy(changed, ({ registration }) => registration.key)) {
       const list = this.#list(key);
       // Observers may call a singleton's allocation, which is code of the program.
       detached(() => {
         list.notify();
-        for (const observer of this.#observers.get(key) ?? []) observer();
+        for (const observer of this.#observers.get(key) ?? []) observer(actors);
       });
       this.#drop(key, list);
     }
@@ -258,5 +264,8 @@ export class NodeReceptionist implements Receptionist {
     return this.#runtime.refTo(new ActorId(member(origin)?.node ?? self, actor), refShape(shape)) as ActorRef;
   }
 }
+
+/** Gets the actors that were added or removed. */
+type Observer = (changed: readonly RegisteredActor[]) => void;
 
 const NO_ACTORS: readonly ActorRef[] = Object.freeze([]);

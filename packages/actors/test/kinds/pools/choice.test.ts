@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
 import { stopActor } from "../../../src/index.js";
-import { hire, outcomes, staffed, WORKERS } from "../../support/workers.js";
+import { highest } from "../../../src/kinds/pools/affinity.js";
+import { type Hired, hire, outcomes, staffed, WORKERS } from "../../support/workers.js";
 
 describe("a pool", () => {
   it("lets idle actors take turns, even with a new reference for each call", async () => {
@@ -27,6 +28,24 @@ describe("a pool", () => {
     a.desk.isBroken = false;
     await clock.advance(4_000);
     expect(await clock.settle(outcomes(30, () => pool.work()))).toEqual({ a: 10, b: 10, c: 10 });
+  });
+
+  it("follows registrations that begin and end between its calls", async () => {
+    await using simulation = new Simulation();
+    const system = await simulation.start();
+    const pool = system.pool(WORKERS);
+    const names = async () => Object.keys(await simulation.clock.settle(outcomes(6, () => pool.work()))).sort();
+    const unregister = ({ ref }: Hired) => system.receptionist.register(WORKERS, ref).unregister();
+    const first = hire(system, "first");
+    expect(await names()).toEqual(["first"]);
+    hire(system, "second");
+    unregister(hire(system, "brief"));
+    expect(await names()).toEqual(["first", "second"]);
+    unregister(first);
+    expect(await names()).toEqual(["second"]);
+    expect(
+      await simulation.clock.settle(outcomes(20, (affinity) => system.pool(WORKERS, { affinity }).work())),
+    ).toEqual({ second: 20 });
   });
 
   it("uses all of several hundred actors", async () => {
@@ -92,6 +111,11 @@ describe("a pool with preferZone", () => {
 });
 
 describe("a pool with an affinity", () => {
+  it("chooses the same of two actors with equal hashes, in whichever order it has learnt of them", () => {
+    const actors = ["a", "b"].map((name) => ({ hash: 7, id: [name] }));
+    expect(highest(actors, 1)).toBe(highest(actors.toReversed(), 1));
+  });
+
   it("chooses the same actor on all nodes, and moves only the keys of an actor that stops", async () => {
     await using world = await staffed();
     const { a, b, caller, clock } = world;
