@@ -5,6 +5,7 @@
 import { measureCalls, measureCallsByKey } from "./entities/calls.ts";
 import type * as Node from "./entities/many-keys-node.ts";
 import { measureRestarts } from "./entities/restarts.ts";
+import { measureWholeType } from "./entities/whole-type.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { number, oneOf } from "./lib/options.ts";
 import { Processes } from "./lib/processes.ts";
@@ -25,6 +26,7 @@ await benchmark(OPTIONS, async ({ only, rate, rounds }) => {
   if (has("calls")) await measureCalls(rounds);
   if (has("keys")) await measureCallsByKey(rounds);
   if (has("keys")) await measureManyKeys();
+  if (has("keys")) await measureWholeType();
   if (has("restarts")) await measureRestarts(rate);
 });
 

@@ -6,6 +6,7 @@ import { benchmark } from "./lib/benchmark.ts";
 import { number } from "./lib/options.ts";
 import { measureCallCost } from "./metrics/call-cost.ts";
 import { measureKeyCost } from "./metrics/key-cost.ts";
+import { measureLargeNode } from "./metrics/large-node.ts";
 import { measureScrape } from "./metrics/scrape.ts";
 
 const OPTIONS = {
@@ -16,6 +17,7 @@ const OPTIONS = {
 
 await benchmark(OPTIONS, async ({ members, methods, rounds }) => {
   await measureScrape(members, methods);
+  await measureLargeNode();
   await measureCallCost(rounds);
   await measureKeyCost(rounds);
 });

@@ -15,6 +15,8 @@ export interface CounterNode {
   readonly host: string;
   /** @param type from 0. Default 0 */
   counter(key: string, type?: number): Counter;
+  /** Those of the first type. */
+  keys(): AsyncIterable<string>;
 }
 
 /** Nodes of several releases, whose counters are in one simulated store. */
@@ -42,6 +44,7 @@ export class CounterWorld extends MixedWorld {
       }
     }
     const refs = Array.from({ length: types }, (_, at) => entities(system).host(`type${at}`, { actor: Stored, store }));
-    return { system, host, counter: (key, type = 0) => (refs[type] as (typeof refs)[number]).get(key) };
+    const refsOf = (type = 0) => refs[type] as (typeof refs)[number];
+    return { system, host, counter: (key, type) => refsOf(type).get(key), keys: () => refsOf().keys() };
   }
 }

@@ -60,7 +60,7 @@ export class NodeSchedule {
   get nextRun(): Date | undefined {
     if (this.isStopped) return undefined;
     const now = wallTime(this.#services.node.clock);
-    const next = this.#definition.times.after(Math.max(now, this.#after(now) ?? now));
+    const next = this.#definition.times.upcoming(Math.max(now, this.#after(now) ?? now));
     return next === undefined ? undefined : new Date(next);
   }
 

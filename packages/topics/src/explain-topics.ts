@@ -11,8 +11,9 @@ export function explainTopics(
   publishers: Publishers,
   receivers: ReadonlyMap<string, Receiver>,
 ) {
-  const names = [...new Set([...receivers.keys(), ...publishers.names])];
-  const topics = names.slice(0, EXPLAINED).map((name): [string, TopicExplanation] => {
+  const elsewhere = [...publishers.names].filter((name) => !receivers.has(name));
+  const names = [...receivers.keys().take(EXPLAINED), ...elsewhere].slice(0, EXPLAINED);
+  const topics = names.map((name): [string, TopicExplanation] => {
     const { received = 0, missed = 0, subscribers } = receivers.get(name) ?? {};
     const waiting = [...(subscribers ?? [])].reduce((sum, { length }) => sum + length, 0);
     const subscribedBy = [...(publishers.get(name)?.subscribers ?? [])].map((id) => nameOf(services, id));
@@ -23,7 +24,7 @@ export function explainTopics(
     totals.subscribers += subscribers.size;
     for (const { length } of subscribers) totals.waiting += length;
   }
-  return { topics: Object.fromEntries(topics), more: Math.max(0, names.length - EXPLAINED), ...totals };
+  return { topics: Object.fromEntries(topics), more: receivers.size + elsewhere.length - names.length, ...totals };
 }
 
 /** The node with an id, as text. */

@@ -6,18 +6,21 @@ import { keyOf, SHARDS } from "./entity-name.js";
 const PAGE_CHARACTERS = 32 * 1024;
 /** Number of stored keys in one response. */
 const STORED_PAGE = 1_000;
-/** Shards that are asked for their keys at the same time. */
+/** Requests for keys that are in flight at the same time. */
 const ASKED_AT_ONCE = 32;
+const ALL_SHARDS = Array.from({ length: SHARDS }, (_, shard) => shard);
 
 export interface Page {
   readonly names: readonly string[];
   readonly isLast: boolean;
   /** Whether the type has further keys in a store. */
   readonly hasStore?: boolean;
+  /** Those of the further shards in the request whose names are not in `names`. If it is absent, that is all of them. */
+  readonly uncovered?: readonly number[];
 }
 
 /** Calls a method of {@link ShardKeys} on the owner of a shard. */
-export type AskShard = (shard: number, method: "has" | "page" | "stored", name: string) => Promise<unknown>;
+export type AskShard = (shard: number, method: "has" | "page" | "stored", ...args: unknown[]) => Promise<unknown>;
 
 /** Calls to a shard itself have names that begin with this, and end with its number. */
 export function shardPrefixOf(type: string): string {
@@ -47,13 +50,33 @@ export class ShardKeys extends DistributedActor.with("has", "page", "stored") {
     return (await this.#group.storage?.keys(from, STORED_PAGE)) ?? [];
   }
 
-  /** The next names in alphabetical order. So a listing can go on when the shard has moved. */
-  page(after: string): Page {
-    const { activations, states } = this.#shard;
-    const names = new Set([...activations.keys(), ...states.names, ...(states.alarms.packed?.keys() ?? [])]);
-    return { ...pageOf(names, after), hasStore: this.#group.type.storage?.store !== undefined };
+  /**
+   * The next names in alphabetical order. So a listing can go on when the shard has moved.
+   *
+   * @param others further shards. The response covers those that could take this call now, as far as they fit
+   */
+  page(after: string, others: readonly number[] = []): Page {
+    const own = pageOf(namesOf(this.#shard), after);
+    const names = [...own.names];
+    const uncovered: number[] = [];
+    let room = own.isLast ? PAGE_CHARACTERS - lengthOf(names) : -1;
+    // Unused shards share one object.
+    for (const [shard, numbers] of Map.groupBy(others, (number) => this.#group.shards[number])) {
+      const more = room >= 0 && shard?.acceptsCalls && shard.isReady("", false) ? [...namesOf(shard)] : undefined;
+      room -= lengthOf(more ?? []);
+      if (more === undefined || room < 0) uncovered.push(...numbers);
+      else names.push(...more);
+    }
+    return { names, isLast: own.isLast, uncovered, hasStore: this.#group.type.storage?.store !== undefined };
   }
 }
+
+function namesOf({ activations, states }: Shard): Set<string> {
+  states.expire(activations);
+  return new Set([...activations.keys(), ...states.names, ...(states.alarms.packed?.keys() ?? [])]);
+}
+
+const lengthOf = (names: readonly string[]) => names.reduce((sum, { length }) => sum + length, 0);
 
 export function pageOf(names: Iterable<string>, after: string): Page {
   const all = [...names].filter((name) => name > after).sort();
@@ -62,15 +85,29 @@ export function pageOf(names: Iterable<string>, after: string): Page {
   return { names: all.slice(0, end), isLast: end === all.length };
 }
 
-/** The keys of all shards, on whichever nodes, and then those that are only in the store. */
-export async function* listKeys(type: string, ask: AskShard): AsyncGenerator<string, undefined> {
-  const page = (shard: number, after: string) => ask(shard, "page", after) as Promise<Page>;
+/**
+ * The keys of all shards, on whichever nodes, and then those that are only in the store.
+ *
+ * Each request goes to the owner of one shard, like any call, and names the other shards that this node takes to have
+ * the same owner. Those that the response does not cover are asked for again in two halves. So few keys take one request
+ * for each node, and each shard is listed once by its owner, however shards move.
+ */
+export async function* listKeys(
+  type: string,
+  ask: AskShard,
+  ownerOf: (shard: number) => unknown,
+): AsyncGenerator<string, undefined> {
+  const page = (shard: number, after: string, others: readonly number[] = []) =>
+    ask(shard, "page", after, others) as Promise<Page>;
+  const groups = [...Map.groupBy(ALL_SHARDS, ownerOf).values()];
   /** Undefined without a store. */
   let listed: Set<string> | undefined;
-  for (let first = 0; first < SHARDS; first += ASKED_AT_ONCE) {
-    const count = Math.min(ASKED_AT_ONCE, SHARDS - first);
-    const pages = await Promise.all(Array.from({ length: count }, (_, at) => page(first + at, "")));
-    for (let [at, next] of pages.entries()) {
+  while (groups.length > 0) {
+    const asked = groups.splice(0, ASKED_AT_ONCE).map((group) => ({ shard: group[0] ?? 0, others: group.slice(1) }));
+    const pages = await Promise.all(asked.map(({ others, shard }) => page(shard, "", others)));
+    for (const [at, { others, shard }] of asked.entries()) {
+      let next = pages[at] as Page;
+      groups.push(...halvesOf(next.uncovered ?? others));
       for (;;) {
         if (next.hasStore) listed ??= new Set();
         for (const key of next.names.map((name) => keyOf(type, name))) {
@@ -78,7 +115,7 @@ export async function* listKeys(type: string, ask: AskShard): AsyncGenerator<str
           yield key;
         }
         if (next.isLast) break;
-        next = await page(first + at, next.names.at(-1) ?? "");
+        next = await page(shard, next.names.at(-1) ?? "");
       }
     }
   }
@@ -88,4 +125,9 @@ export async function* listKeys(type: string, ask: AskShard): AsyncGenerator<str
     if (keys.length < STORED_PAGE) return;
     from = keys.at(-1) as string;
   }
+}
+
+function halvesOf(shards: readonly number[]): number[][] {
+  const middle = shards.length >> 1;
+  return [shards.slice(0, middle), shards.slice(middle)].filter(({ length }) => length > 0);
 }
