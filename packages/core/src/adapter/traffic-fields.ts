@@ -16,9 +16,12 @@ export function withTrafficFields(entry: InstanceLike): InstanceLike {
 /** The {@link TRAFFIC_FIELDS} of an instance or a target group, if it has any. */
 export function trafficFieldsOf(entry: unknown): Record<string, string> | undefined {
   const { labels, metadata } = Object(entry);
-  const fields = [entry, labels, metadata]
-    .flatMap((place) => (typeof place === "object" ? Object.entries(place ?? {}) : []))
-    .map(([name, value]) => [name.toLowerCase(), value] as [string, string])
-    .filter(([name]) => TRAFFIC_FIELDS.includes(name));
-  return fields.length > 0 ? Object.fromEntries(fields) : undefined;
+  let fields: Record<string, string> | undefined;
+  for (const place of [entry, labels, metadata]) {
+    for (const written of typeof place === "object" ? Object.keys(place ?? {}) : []) {
+      const name = written.toLowerCase();
+      if (TRAFFIC_FIELDS.includes(name)) fields = { ...fields, [name]: place[written] };
+    }
+  }
+  return fields;
 }
