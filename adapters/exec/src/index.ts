@@ -14,8 +14,9 @@ import {
   defineDiscovery,
   describeThrown,
   type InstanceLike,
+  type SessionRequest,
 } from "@rollcall/core";
-import { type EntryCheck, entriesOf, ListBudget, spellingCheck } from "@rollcall/core/adapter";
+import { entriesOf, ListBudget, ListCache, spellingCheck } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";
@@ -41,6 +42,7 @@ export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
   const [program = ""] = command;
   const shortName = basename(program.split(/\s-|\s\w+=/)[0] ?? "");
   const name = `exec(${shortName})`;
+  const lists = new ListCache();
   return defineDiscovery({
     name,
     pollMs,
@@ -55,16 +57,16 @@ export function execDiscovery(given: ExecDiscoveryOptions): DefinedDiscovery {
       const folder = cwd === undefined ? "" : ` in the directory ${cwd}`;
       return `the program ${shown}${hidden}${folder} for a list of nodes${defaultPort ? `, with the default port ${defaultPort}` : ""}`;
     },
-    lookup: ({ signal, report }) => list(name, options, signal, spellingCheck(name, report)),
+    lookup: (request) => list(name, options, lists, request),
   });
 }
 
 async function list(
   name: string,
   options: CompleteOptions,
-  signal: AbortSignal,
-  check: EntryCheck,
-): Promise<InstanceLike[]> {
+  lists: ListCache,
+  { signal, report }: SessionRequest,
+): Promise<readonly InstanceLike[]> {
   const { command, cwd, defaultPort, env, maxBytes, parse, timeoutMs } = options;
   const hide = secretHider(command, { ...process.env, ...env });
   const fail = (code: DiscoveryErrorCode, what: string) =>
@@ -103,10 +105,14 @@ async function list(
   if (USAGE.test(output)) throw misused(output.slice(0, 10 * EXCERPT));
 
   const budget = new ListBudget(maxBytes);
-  let instances: InstanceLike[];
-  try {
+  const read = async () => {
     const listed = parse === undefined ? parseOutput(output, options, budget) : await parse(output);
-    instances = entriesOf(listed, defaultPort, check, budget);
+    return entriesOf(listed, defaultPort, spellingCheck(name, report), budget);
+  };
+  let instances: readonly InstanceLike[];
+  try {
+    // The function `parse` can return another list for the same output.
+    instances = await (parse ? read() : lists.read([stdout], report, read));
   } catch (error) {
     if (budget.refusal) throw fail("INVALID_RESPONSE", budget.refusal.message);
     if (usage !== undefined) throw misused(usage);

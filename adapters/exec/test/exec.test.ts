@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DiscoveryError, formatEndpoint } from "@rollcall/core";
-import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ExecDiscoveryOptions, execDiscovery } from "../src/index.js";
 
 type Options = Partial<ExecDiscoveryOptions>;
@@ -229,4 +229,15 @@ it.each<[object, string]>([
   const refusal = { code: "INVALID_OPTION", message: expect.stringContaining(message) };
   expect(() => execDiscovery(options as ExecDiscoveryOptions)).toThrow(expect.objectContaining(refusal));
   expect(() => execDiscovery(options as ExecDiscoveryOptions)).not.toThrow("sesame");
+});
+
+it("an output that has not changed is not parsed again", async () => {
+  const cwd = folder();
+  const discovery = script("cat nodes", { cwd });
+  using parse = vi.spyOn(JSON, "parse");
+  for (const host of ["a", "a", "b"]) {
+    writeFileSync(join(cwd, "nodes"), `["${host}:1"]`);
+    expect(await discovery.lookup()).toEqual([{ host, port: 1 }]);
+  }
+  expect(parse.mock.calls.filter(([text]) => text === '["a:1"]')).toHaveLength(1);
 });

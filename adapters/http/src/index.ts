@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 import { type AdapterDescription, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
-import { shownUrl, spellingCheck } from "@rollcall/core/adapter";
+import { shownUrl } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { ListReader } from "./list-reader.js";
 import { type HttpDiscoveryOptions, readHttpOptions } from "./options.js";
@@ -39,7 +39,7 @@ export function httpDiscovery(given: HttpDiscoveryOptions): DefinedDiscovery {
       const route = proxy ? ` through the proxy ${proxy.url.host}` : socket;
       return `${resource}${route} for a list of nodes${defaultPort ? `, with the default port ${defaultPort}` : ""}`;
     },
-    lookup: ({ signal, report }) => reader.read(signal, spellingCheck(name, report)),
+    lookup: (request) => reader.read(request),
     addressHints: () => (socketPath === undefined ? { registryHosts: [(proxy?.url ?? url).host] } : {}),
   });
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { type DiscoveryError, formatEndpoint, systemClock } from "@rollcall/core";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type HttpDiscoveryOptions, httpDiscovery } from "../src/index.js";
 
 const ONE = '["10.0.0.7:7337"]';
@@ -274,4 +274,33 @@ it("the limit of entries counts all pages together, and grows with maxBytes", as
   };
   expect((await (await serving(respond)).failure()).message).toContain("more than 100000 entries");
   expect(await (await serving(respond, { maxBytes: 2 ** 25 })).listed()).toEqual(["10.0.0.7:1"]);
+});
+
+describe("a list that has not changed", () => {
+  it("is not parsed again until one of its pages changes", async () => {
+    let more = '["10.0.0.8:1"]';
+    const { listed } = await serving(({ url }, response) => {
+      if (url === "/nodes") response.setHeader("link", "</more>; rel=next");
+      response.end(url === "/nodes" ? ONE : more);
+    });
+    using parse = vi.spyOn(JSON, "parse");
+    expect(await listed()).toEqual(await listed());
+    expect(parse.mock.calls.filter(([text]) => text === ONE)).toHaveLength(1);
+    more = '["10.0.0.9:1"]';
+    expect(await listed()).toEqual(["10.0.0.7:7337", "10.0.0.9:1"]);
+  });
+
+  it("has its problems reported to each caller", async () => {
+    const { discovery } = await serving((_, response) => response.end('[{"host":"a","port":1,"redy":false},"b"]'));
+    for (const report of [vi.fn(), vi.fn()]) {
+      await discovery.lookup({ report });
+      expect(report).toHaveBeenCalledTimes(2);
+    }
+  });
+
+  it("is still passed to the function parse, whose result can change", async () => {
+    let port = 0;
+    const { listed } = await serving((_, response) => response.end(ONE), { parse: () => [`a:${++port}`] });
+    expect([await listed(), await listed()]).toEqual([["a:1"], ["a:2"]]);
+  });
 });
