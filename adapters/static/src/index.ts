@@ -14,7 +14,7 @@ import {
   type SessionRequest,
   systemClock,
 } from "@rollcall/core";
-import { spellingCheck, withTrafficFields } from "@rollcall/core/adapter";
+import { InstanceCache, spellingCheck, withTrafficFields } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { FilePattern } from "./file-pattern.js";
 import { looksCutOff, parseFile } from "./list-file.js";
@@ -134,7 +134,8 @@ function fromFile(given: StaticFileOptions): DefinedDiscovery {
       return text === undefined ? [] : parseFile(text, options, report);
     },
     async *subscribe({ signal, report }) {
-      for await (const text of watchFile({ ...source, signal, report })) yield parseFile(text, options, report);
+      const cached = { ...options, cache: new InstanceCache() };
+      for await (const text of watchFile({ ...source, signal, report })) yield parseFile(text, cached, report);
     },
   });
 }

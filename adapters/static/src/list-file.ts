@@ -1,5 +1,5 @@
 import { DiscoveryError, type InstanceLike, type SessionRequest } from "@rollcall/core";
-import { ListBudget, spellingCheck } from "@rollcall/core/adapter";
+import { type InstanceCache, ListBudget, spellingCheck } from "@rollcall/core/adapter";
 import { looksLikeYaml, readYaml } from "./formats/yaml-list.js";
 import { entriesIn, looksLikeJson, parseLines, readJson, someReadable } from "./node-list.js";
 import type { StaticFileOptions } from "./options.js";
@@ -8,6 +8,8 @@ export interface ListFileOptions extends Pick<StaticFileOptions, "defaultPort" |
   /** The name of the discovery. */
   readonly name: string;
   readonly file: string;
+  /** The instances of the session's last list. */
+  readonly cache?: InstanceCache;
 }
 
 /** @throws DiscoveryError `MISCONFIGURED` (retryable) */
