@@ -18,6 +18,7 @@ import { followChanges } from "./follow-changes.js";
 import { InstanceCache } from "./instance-cache.js";
 import { keepRegistered } from "./keep-registered.js";
 import { RecentRemovals } from "./recent-removals.js";
+import { SessionRecords } from "./session-records.js";
 import { StaleStart } from "./stale-start.js";
 
 /** The result of {@link defineDiscovery}. */
@@ -115,14 +116,19 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
             await new CheckedWatch({ name, checkMs, clock, random, signal, report, watch, lookup, emit }).run();
           } else if (definition.subscribe) await watch(signal, emit);
           const untilChange = definition.changes && followChanges(definition, { signal, report }, clock, random);
+          const records = definition.lookupRecords && new SessionRecords(definition as Required<DiscoveryDefinition>);
+          let changed: readonly string[] | undefined;
+          const read: typeof answer = records
+            ? async (request) => ({ instances: await records.read(request, changed) })
+            : answer;
           let last: Listing | undefined;
           while (!definition.subscribe && !signal.aborted) {
-            const { listing, ttlMs = NaN } = await ask({ signal, report }, normalize);
+            const { listing, ttlMs = NaN } = await ask({ signal, report }, normalize, read);
             emit(listing);
             // A tenth of jitter, so that nodes that start together do not poll in step.
             const untilPollMs =
               ttlMs >= 0 ? Math.min(maxPollMs, Math.max(minPollMs, ttlMs)) : pollMs * (1 - 0.1 * random());
-            if (untilChange) await untilChange(untilPollMs, !last || !sameListing(last, listing));
+            if (untilChange) changed = await untilChange(untilPollMs, !last || !sameListing(last, listing));
             else await sleep(clock, untilPollMs, signal);
             last = listing;
           }

@@ -4,6 +4,7 @@ import { forEach } from "../runtime/async-iteration.js";
 import { type Clock, sleep } from "../runtime/clock.js";
 import type { Random } from "../runtime/random.js";
 import { DISCOVERY_DEFAULTS, type DiscoveryDefinition, type SessionRequest } from "./discovery-definition.js";
+import { Hints } from "./hints.js";
 
 /** Maximum delay of a lookup after a hint. It combines hints, and spreads the lookups of nodes that get the same one. */
 const HINT_DELAY_MS = 200;
@@ -11,6 +12,9 @@ const HINT_DELAY_MS = 200;
 /**
  * Iterates over `changes` during a session that calls `lookup`. The returned function resolves when the next lookup is
  * due: soon after an item, otherwise after `pollMs`. `isNew` tells it whether the last lookup has found a change.
+ *
+ * With `lookupRecords`, it resolves with the keys to read, unless all records are due. Reading some records does not
+ * postpone the poll, because only a poll finds expired records and the changes whose hints were lost.
  *
  * A silent iteration can be dead. So the first polls come at the usual interval of discoveries without `changes`, until
  * one finds nothing new. If a poll finds a change, the iteration starts again.
@@ -20,18 +24,20 @@ export function followChanges(
   { signal, report }: SessionRequest,
   clock: Clock,
   random: Random,
-): (pollMs: number, isNew: boolean) => Promise<void> {
+): (pollMs: number, isNew: boolean) => Promise<readonly string[] | undefined> {
   let iteration: Scope | undefined;
   let isTrusted = false;
-  /** Whether there was an item since the last lookup began. */
-  let isHinted = false;
+  /** The items since the last lookup began. */
+  const hints = new Hints();
+  /** Undefined after a lookup of all records. */
+  let pollAt: number | undefined;
   /** Whether the last lookup was a poll during an iteration. */
   let isPoll = false;
   let reported: string | undefined;
   let wake = () => {};
 
-  const hint = () => {
-    isHinted = true;
+  const hint = (item?: unknown) => {
+    hints.add(definition.lookupRecords && item);
     wake();
   };
   const start = () => {
@@ -58,18 +64,24 @@ export function followChanges(
   start();
 
   return async (pollMs, isNew) => {
-    if (isPoll && isNew && !isHinted) start();
+    if (isPoll && isNew && hints.isEmpty) start();
     else if (isPoll) isTrusted = true;
     isPoll = false;
-    if (!isHinted) {
+    const now = clock.now();
+    const pauseMs = isTrusted ? pollMs : Math.min(pollMs, DISCOVERY_DEFAULTS.pollMs);
+    const leftMs = pollAt === undefined ? pauseMs : Math.max(0, pollAt - now);
+    if (hints.isEmpty) {
       const pause = openScope(signal);
       wake = pause.close;
-      await sleep(clock, isTrusted ? pollMs : Math.min(pollMs, DISCOVERY_DEFAULTS.pollMs), pause.signal);
+      await sleep(clock, leftMs, pause.signal);
       pause.close();
     }
-    if (isHinted) await sleep(clock, HINT_DELAY_MS * random(), signal);
+    if (!hints.isEmpty) await sleep(clock, HINT_DELAY_MS * random(), signal);
     else if (iteration) isPoll = true;
     else start();
-    isHinted = false;
+    const keys = hints.take();
+    const isPartial = keys !== undefined && keys.length > 0 && clock.now() < now + leftMs;
+    pollAt = isPartial ? now + leftMs : undefined;
+    return isPartial ? keys : undefined;
   };
 }
