@@ -72,7 +72,7 @@ export async function firstConnection(client: RedisClient, signal: AbortSignal):
 }
 
 /** Calls `listener` for each event with this name. */
-export function on(client: RedisClient, event: string, listener: (value: unknown) => void): void {
+export function on(client: RedisClient, event: string, listener: (...values: unknown[]) => void): void {
   void call(client, "on", event, listener);
 }
 
@@ -82,32 +82,33 @@ const OPENING_MS = 500;
 /**
  * Connects a new client and subscribes it. Returns a function that closes it.
  *
- * @param onMessage is also called when it has subscribed
+ * @param onMessage is also called when it has subscribed, without a message
  */
 export function subscribe(
   own: OwnClient,
   channel: string,
-  onMessage: () => void,
+  onMessage: (message?: string) => void,
   onError: (error: unknown) => void,
 ): () => Promise<void> {
   const { client, sockets } = own;
   let isClosed = false;
+  const receive = (message: unknown) => onMessage(typeof message === "string" ? message : undefined);
   // While node-redis looks for a seed node or a Sentinel, it emits the error of each, and tries the next.
   let skipped = "getSentinelNode" in client || "getSlotMaster" in client ? new Set<string>() : undefined;
   on(client, "error", (error) => {
     if (skipped && error instanceof Error) skipped.add(error.message);
     else if (!skipped && !isOfOneSentinel(own, error)) onError(error);
   });
-  on(client, "message", onMessage);
+  on(client, "message", (_, message) => receive(message));
   const open = async () => {
     // ioredis has a status, and connects by itself.
     if (!("status" in client)) await (own.connect?.() ?? call(client, "connect"));
     skipped = undefined;
     if (isClosed) return disconnect(own);
     // node-redis calls the function with each message. ioredis calls it when it has subscribed, and emits messages.
-    await call(client, "subscribe", channel, onMessage);
+    await call(client, "subscribe", channel, receive);
     if (Object(client).options?.autoResubscribe === false)
-      on(client, "ready", () => void call(client, "subscribe", channel).then(onMessage, onError));
+      on(client, "ready", () => void call(client, "subscribe", channel).then(() => onMessage(), onError));
     onMessage();
   };
   let isOpening = true;

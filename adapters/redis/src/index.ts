@@ -7,13 +7,13 @@
 import {
   type AdapterDescription,
   type Announcer,
-  conflatingChannel,
   type DefinedDiscovery,
   defineDiscovery,
   formatEndpoint,
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { hintChannel } from "@rollcall/core/adapter";
 import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
 import { locationOf } from "./client-location.js";
 import { connectionOf, connectionTo } from "./connection.js";
@@ -50,7 +50,8 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   };
   const send = (command: Command, ...values: Argument[]) => connection.send(command, ...values).catch(fail);
 
-  const { lookup, registration } = recordsOn(send, key, channelName, ttlMs, grace);
+  const records = recordsOn(send, key, channelName, ttlMs, grace);
+  const lookup = async () => (await records.lookup()).values();
   // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
   const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
 
@@ -60,6 +61,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     clock,
     random,
     lookup,
+    lookupRecords: (_, addresses) => records.lookup(addresses),
     // A failover that lets records expire takes two thirds of their lifetime or more. A poll has to notice it.
     pollMs: hasSentinel ? ttlMs / 3 : ttlMs,
     timeoutMs: allStepsMs,
@@ -71,15 +73,12 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
       return `Redis at ${servers} for the keys that begin with ${keyPrefix}${key}${place}`;
     },
     onIdle: () => connection.rest?.(),
-    changes() {
-      const hints = conflatingChannel<unknown>(
-        () => false,
-        () => void subscribed.then((close) => close(), lost),
-      );
+    changes({ signal }) {
       const lost = (error: unknown) => hints.fail(toRedisError(error, asked));
-      const subscribed = connection
+      const subscribed: Promise<() => Promise<void>> = connection
         .subscriber()
-        .then((own) => subscribe(own, channelName, () => hints.push(undefined), lost));
+        .then((own) => subscribe(own, channelName, hints.push, lost));
+      const hints = hintChannel(signal, () => void subscribed.then((close) => close(), lost));
       subscribed.catch(lost);
       return hints;
     },
@@ -91,7 +90,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     random,
     lookup,
     timeoutMs: 1.5 * timeoutMs,
-    registration: (self) => ({ ...registration(self), timeoutMs: allStepsMs }),
+    registration: (self) => ({ ...records.registration(self), timeoutMs: allStepsMs }),
     onIdle: () => connection.rest?.(),
     dispose: connection.close,
   });

@@ -27,7 +27,8 @@ export function recordsOn(
   ttlMs: number,
   grace?: FailoverGrace,
 ): {
-  lookup(): Promise<InstanceLike[]>;
+  /** Reads the records of these addresses, or else all. */
+  lookup(addresses?: readonly string[]): Promise<Map<string, InstanceLike>>;
   registration(self: ServiceInstance): RegistrationDefinition;
 } {
   const recordOf = (address: string) => `${key}:${address}`;
@@ -37,9 +38,9 @@ export function recordsOn(
   const known = new Map<string, InstanceLike>();
 
   /** The addresses with their records, which are null if they have expired. */
-  const read = async () => {
+  const read = async (named?: readonly string[]) => {
     // With a `typeMapping`, the application's client may return a `Set`, and buffers.
-    const addresses = Array.from((await send("SMEMBERS", key)) as Iterable<unknown>, String);
+    const addresses = named ?? Array.from((await send("SMEMBERS", key)) as Iterable<unknown>, String);
     const records = await get(addresses.map(recordOf));
     return addresses.map((address, index) => ({ address, record: records[index] }));
   };
@@ -49,19 +50,21 @@ export function recordsOn(
     if (expired.length > 0) await send("SREM", key, expired);
   };
 
-  async function lookup(): Promise<InstanceLike[]> {
-    const found = (await read()).filter(({ record }) => record !== null);
+  async function lookup(named?: readonly string[]): Promise<Map<string, InstanceLike>> {
+    const found = (await read(named)).filter(({ record }) => record !== null);
     const listed = new Map(found.map(({ address, record }) => [address, instanceOf(recordOf(address), record)]));
-    const missing = [...known].filter(([address]) => !listed.has(address));
+    const missing = (named ?? [...known.keys()])
+      .filter((address) => !listed.has(address))
+      .map((address) => [address, known.get(address)] as const);
     const tombstones = await get(missing.map(([address]) => tombstoneOf(address)));
     const keepsMissing = grace?.read();
     for (const [index, [address, last]] of missing.entries()) {
       if (tombstones[index] !== null) listed.set(address, removed(address));
-      else if (keepsMissing) listed.set(address, last);
+      else if (keepsMissing && last) listed.set(address, last);
       else known.delete(address);
     }
     for (const [address, entry] of listed) known.set(address, entry);
-    return [...listed.values()];
+    return listed;
   }
 
   /** The registration of one instance. It leaves the record alone while another announcer has replaced it. */
@@ -73,15 +76,21 @@ export function recordsOn(
       const [record] = await get([recordOf(address)]);
       return record !== null && !String(record).includes(writer);
     };
+    const write = (self: ServiceInstance) => {
+      const record = JSON.stringify({ ...self, writer });
+      return Promise.all([send("PSETEX", recordOf(address), ttlMs, record), send("SADD", key, address)]);
+    };
+    const publish = () => Promise.all([send("DEL", tombstoneOf(address)), send("PUBLISH", channel, address)]);
     return {
       renewMs: ttlMs / 3,
       async register(self) {
-        const record = JSON.stringify({ ...self, writer });
-        await Promise.all([send("PSETEX", recordOf(address), ttlMs, record), send("SADD", key, address)]);
-        await Promise.all([send("DEL", tombstoneOf(address)), send("PUBLISH", channel, address), removeExpired()]);
+        await write(self);
+        await Promise.all([publish(), removeExpired()]);
       },
-      async update(self, request) {
-        if (!(await isReplaced())) await this.register(self, request);
+      async update(self) {
+        if (await isReplaced()) return;
+        await write(self);
+        await publish();
       },
       async renew() {
         if (await isReplaced()) return true;
