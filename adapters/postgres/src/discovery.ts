@@ -1,13 +1,13 @@
-import { type Announcer, type DefinedDiscovery, defineDiscovery, type InstanceLike, sleep } from "@rollcall/core";
-import { removed } from "@rollcall/core/adapter";
+import { type Announcer, type DefinedDiscovery, defineDiscovery, sleep } from "@rollcall/core";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
 import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
+import { lookupRows } from "./lookup-rows.js";
 import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
-import { postgresRegistration, WITHDRAWN } from "./registration.js";
+import { postgresRegistration } from "./registration.js";
 import { isServerFull } from "./server/capacity.js";
 import { describeQuery } from "./server/query-description.js";
 import type { OfBackend } from "./server/server.js";
@@ -48,20 +48,11 @@ export function discoveryOn(
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
     addressHints: () => ({ registryHosts: hosts() }),
     describeQuery: () => describeQuery(checked),
-    async lookup({ signal }) {
-      const fields = "'host', host, 'port', port, 'id', id, 'metadata', nullif(jsonb_strip_nulls(metadata), '{}')";
-      const text = `SELECT json_strip_nulls(json_build_object(${fields}))::text AS instance, (expires_at > now())::text AS alive
-        FROM ${table} WHERE service = $1
-        AND (expires_at > now() OR metadata = '${WITHDRAWN}' AND expires_at > now() - interval '1 hour')`;
-      // As text, because the application may have replaced the parser of `pg` for JSON.
-      return (await run(signal, text)).map(({ instance, alive }) => {
-        const entry = JSON.parse(String(instance)) as InstanceLike;
-        return alive === "true" ? entry : removed(entry);
-      });
-    },
+    lookup: async ({ signal }) => (await lookupRows(run, table, signal)).values(),
+    lookupRecords: ({ signal }, keys) => lookupRows(run, table, signal, keys),
     async *changes({ signal }) {
       try {
-        yield* notifications(listening, checked, { channel, payload: service }, signal);
+        yield* notifications(listening, checked, { channel, service }, signal);
       } catch (error) {
         if (!isServerFull(error)) throw toPostgresError(error, checked);
       }

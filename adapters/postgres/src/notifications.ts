@@ -1,45 +1,59 @@
-import { conflatingChannel } from "@rollcall/core";
+import { hintChannel } from "@rollcall/core/adapter";
+import type { Notification } from "pg";
 import { selectOnPrimary } from "./connections/requests.js";
 import { type Ask, type Session, type Sessions, type Timing, withSession } from "./connections/sessions.js";
 import { quoted } from "./server/table.js";
 
 export interface Subject {
   readonly channel: string;
-  /** Notifications with another payload are ignored. */
-  readonly payload: string;
+  /** Notifications of other services are ignored. */
+  readonly service: string;
 }
+
+/** The key of a row, `host:port`. A name of a service can contain spaces, but a host cannot. */
+const KEY = /^\S+:\d{1,5}$/;
 
 /** The subscriptions on each client of the application, which goes on listening until the last one has ended. */
 const listeners = new WeakMap<object, Set<Subject>>();
 
 /**
- * Yields when the server has begun to send notifications, and after each one. Ends without an item if there is a pooler
- * such as PgBouncer, because it may run each statement on another connection, or if the server is a standby.
+ * Yields when the server has begun to send notifications, and after each one. Its payload is the service, or the service,
+ * a space and the key of the changed row, which is then the item. Ends without an item if there is a pooler such as
+ * PgBouncer, because it may run each statement on another connection, or if the server is a standby.
  */
 export function notifications(
   sessions: Sessions,
   timing: Timing,
-  { channel, payload }: Subject,
+  { channel, service }: Subject,
   signal: AbortSignal,
-): AsyncIterable<unknown> {
+): AsyncIterable<string | undefined> {
   const { promise: over, resolve: end } = Promise.withResolvers<void>();
-  const hints = conflatingChannel<unknown>(() => false, end);
-  signal.addEventListener("abort", hints.close, { once: true });
+  const hints = hintChannel(signal, end);
+  // Only for nodes of 3a93563f: the server process whose next notification without a key repeats its last one.
+  let repeater: number | null = null;
+  const onNotification = ({ channel: sentOn, payload = "", processId }: Notification) => {
+    if (sentOn !== channel) return;
+    const key = payload.slice(service.length + 1);
+    if (payload === service) {
+      if (processId !== repeater) hints.push();
+      repeater = null;
+    } else if (payload === `${service} ${key}` && KEY.test(key)) {
+      hints.push(key);
+      repeater = processId;
+    }
+  };
 
   const listen = async (ask: Ask, session: Session) => {
     const { client } = session;
     const [result] = await ask(selectOnPrimary("SELECT pg_backend_pid()::text AS pid WHERE NOT pg_is_in_recovery()"));
     // Poolers give their clients process ids of their own.
     if (!client.processID || Number(result?.rows[0]?.pid) !== client.processID) return;
-    const onNotification = (sent: { readonly channel: string; readonly payload?: string | undefined }) => {
-      if (sent.channel === channel && sent.payload === payload) hints.push(undefined);
-    };
     client.on("notification", onNotification);
     client.on("error", hints.fail);
-    const leave = session.isShared ? share(session, { channel, payload }) : undefined;
+    const leave = session.isShared ? share(session, { channel, service }) : undefined;
     try {
       await ask(`LISTEN ${quoted(channel)}`);
-      hints.push(undefined);
+      hints.push();
       await over;
     } finally {
       client.off("notification", onNotification);

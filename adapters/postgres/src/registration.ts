@@ -18,6 +18,10 @@ interface Target {
 
 const AT_ADDRESS = "service = $1 AND host = $2 AND port = $3::integer";
 const IS_OWN = `${AT_ADDRESS} AND metadata -> $4::text IS NOT NULL`;
+/** Names the changed row, by its key in `lookupRows`. */
+const NOTIFY = "pg_notify($5, $1 || ' ' || $2 || ':' || $3)";
+/** Only for nodes of 3a93563f, which ignore a notification with a key. It has to follow that notification. */
+const NOTIFY_WITHOUT_KEY = "pg_notify($5, $1)";
 
 /** The registration of one instance. It leaves the row alone while another announcer has replaced it. */
 export function postgresRegistration(
@@ -30,8 +34,10 @@ export function postgresRegistration(
   const finds = async (signal: AbortSignal, text: string, ...values: Value[]) =>
     (await run(signal, text, host, port, writer, ...values)).length > 0;
   /** Runs a change, and notifies the subscribers if it has found a row. */
-  const change = (signal: AbortSignal, text: string, ...values: Value[]) =>
-    finds(signal, `WITH changed AS (${text} RETURNING 1) SELECT pg_notify($5, $1) FROM changed`, channel, ...values);
+  const change = (signal: AbortSignal, text: string, ...values: Value[]) => {
+    const notifying = `WITH changed AS (${text} RETURNING 1) SELECT ${NOTIFY}, ${NOTIFY_WITHOUT_KEY} FROM changed`;
+    return finds(signal, notifying, channel, ...values);
+  };
   const write = ({ id, metadata }: ServiceInstance, signal: AbortSignal, condition: string) => {
     const text = `INSERT INTO ${table} AS present (service, host, port, id, metadata, expires_at)
       VALUES ($1, $2, $3::integer, $6, $7::jsonb, ${expiry}) ON CONFLICT (service, host, port)

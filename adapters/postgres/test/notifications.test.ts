@@ -16,7 +16,7 @@ function start(processID: number) {
   const sessions: Sessions = { uses: [], connect: async () => lent, end: async () => {} };
   const timing = { clock: systemClock, timeoutMs: 10_000 };
   const abort = new AbortController();
-  const subject = { channel: 'the "table"', payload: "orders" };
+  const subject = { channel: 'the "table"', service: "orders" };
   const items = notifications(sessions, timing, subject, abort.signal)[Symbol.asyncIterator]();
   return { statements, session, abort, items };
 }
@@ -39,4 +39,18 @@ it("notifications of other services are ignored, and all listeners removed at th
   abort.abort();
   expect((await items.next()).done).toBe(true);
   await expect.poll(() => session.eventNames()).toEqual([]);
+});
+
+it("a notification with a key yields the key, and only its repetition without a key is ignored", async () => {
+  const { items, session, abort } = start(1);
+  await items.next();
+  const notify = (processId: number, ...payloads: string[]) => {
+    for (const payload of payloads) session.emit("notification", { channel: 'the "table"', payload, processId });
+    return items.next();
+  };
+  expect(await notify(7, "orders eu a:1", "orders fd00::9:1", "orders")).toEqual({ done: false, value: "fd00::9:1" });
+  expect(await notify(7, "orders")).toEqual({ done: false, value: undefined });
+  expect(await notify(7, "orders a:1")).toEqual({ done: false, value: "a:1" });
+  expect(await notify(8, "orders")).toEqual({ done: false, value: undefined });
+  abort.abort();
 });
