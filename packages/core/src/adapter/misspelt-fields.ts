@@ -14,6 +14,7 @@ export function spellingCheck(name: string, report: (problem: DiscoveryError) =>
   const check = (place: unknown, fields: readonly string[]) => {
     if (typeof place !== "object" || place === null) return;
     for (const typed of Object.keys(place)) {
+      if (fields.includes(typed)) continue;
       const lower = typed.toLowerCase();
       // Unlike the fields for traffic, `port` is not read with capital letters.
       const isMeant = (field: string) =>

@@ -67,9 +67,15 @@ function isTooWide(entry: unknown): boolean {
 /** Reads a target group as Go does: the case of a name does not count, and an empty list can be null or left out. */
 function groupOf(entry: unknown): { readonly targets: unknown; readonly labels: unknown } | undefined {
   if (Object.prototype.toString.call(entry) !== "[object Object]") return undefined;
-  const fields = Object.entries(entry as object).map(([name, value]) => [name.toLowerCase(), value]);
-  const { targets, labels, ...others } = Object.fromEntries(fields);
-  const isOther = Object.keys(others).length > 0 || "host" in (entry as object);
+  let targets: unknown;
+  let labels: unknown;
+  let isOther = "host" in (entry as object);
+  for (const [written, value] of Object.entries(entry as object)) {
+    const name = written.toLowerCase();
+    if (name === "targets") targets = value;
+    else if (name === "labels") labels = value;
+    else isOther = true;
+  }
   return isOther && targets !== null && !Array.isArray(targets) ? undefined : { targets: targets ?? [], labels };
 }
 
