@@ -2,6 +2,7 @@
 
 import { createLeaseTableSql, createTableSql } from "@rollcall/postgres";
 import { describe, expect, it } from "vitest";
+import { WITHOUT_POLLS } from "../../harness/registries/without-polls.ts";
 import { postgres } from "./programs.ts";
 import { discoveryWith, leaseWith, outcome, SELF, serverWithAdmin } from "./support.ts";
 
@@ -39,6 +40,23 @@ describe.skipIf(!postgres)("row security in PostgreSQL", async () => {
     [["USING (true)", "AS RESTRICTIVE USING (service <> 'orders')"]],
   ])("is named as the cause with the policies %j", async (policies) => {
     expect(await outcomes(policies)).toEqual({ lookup: REFUSED, announce: REFUSED, check: REFUSED, acquire: REFUSED });
+  });
+
+  it("is not blamed if a notification names a row that does not exist", async () => {
+    const options = await secured(createTableSql, ["USING (host LIKE '10.%')"]);
+    const insert = (port: number) =>
+      admin.query(`INSERT INTO ${options.table} VALUES ('orders', '10.0.0.7', ${port}, NULL, NULL, 'infinity')`);
+    await insert(1);
+    const listings = discoveryWith({ ...options, ...WITHOUT_POLLS })
+      .subscribe()
+      [Symbol.asyncIterator]();
+    await listings.next();
+    // The read that follows LISTEN can find the first of these rows.
+    for (const port of [2, 3, 4]) {
+      await insert(port);
+      await admin.query(`NOTIFY ${options.table}, 'orders 10.0.0.8:1'`);
+      expect((await listings.next()).value).toHaveLength(port);
+    }
   });
 
   it.each([
