@@ -1,5 +1,5 @@
 import type { ClusterSettings } from "@rollcall/cluster";
-import { DistributedActor, receptionKey, wireType, withOptions } from "@rollcall/cluster/actors";
+import { DistributedActor, receptionKey, type WireType, wireType, withOptions } from "@rollcall/cluster/actors";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { keptMegabytes } from "../../../../core/test/support/collect-garbage.js";
@@ -94,6 +94,9 @@ it.each<[string, object]>([
   ["an object without a prototype", Object.assign(Object.create(null), { a: 1 })],
   ["an array with a hole", Object.assign([], { 2: "last" })],
   ["a date", new Date(1)],
+  ["an invalid date", new Date(Number.NaN)],
+  ["a date with fields of its own", Object.assign(new Date(1), { zone: "UTC", toJSON: "data" })],
+  ["a date with a valueOf of its own", Object.assign(new Date(1), { valueOf: () => 2 })],
   ["a map", new Map([[{ id: 1 }, new Set([[2]])]])],
   ["a buffer", Buffer.from("ada")],
   ["a part of a typed array", new Float32Array([1, 2, 3]).subarray(1)],
@@ -107,6 +110,31 @@ it.each<[string, object]>([
   expect(local).toStrictEqual(remote);
   expect(local).not.toBe(value);
   if (value instanceof Money) expect((local as Money).parts).not.toBe(value.parts);
+});
+
+it.each<[string, WireType["class"], object]>([
+  ["Date", Date, new Date(1)],
+  ["Set", Set, new Set([1])],
+  ["Float32Array", Float32Array, new Float32Array(1)],
+])("a type that is registered for %s decides what local and remote calls deliver", async (name, Class, value) => {
+  await using world = await pair(({ actors }) => {
+    actors.types = [{ name, class: Class, encode: () => "encoded", decode: (wire) => ({ wire }) }];
+  });
+  const results = await world.settle(Promise.all([world.local.echo(value), world.remote.echo(value)]));
+  expect(results).toEqual([{ wire: "encoded" }, { wire: "encoded" }]);
+});
+
+it("a subclass of Date with a method is refused in local and remote calls, also after a plain date", async () => {
+  class Birthday extends Date {
+    isToday(): boolean {
+      return false;
+    }
+  }
+  await using world = await pair();
+  for (const ref of [world.local, world.remote]) {
+    const call = world.settle(ref.echo([new Date(1), new Birthday(1)]));
+    await expect(call).rejects.toThrow("An object of the class Birthday would lose its class");
+  }
 });
 
 it("in a burst of local calls, large arguments are decoded only when their call begins", async () => {
