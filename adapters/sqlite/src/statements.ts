@@ -51,10 +51,19 @@ export async function claim(
   request: ClaimRequest,
 ): Promise<StoredRecord[]> {
   const guards = ids.map((id) => request.guardOf?.(id));
-  const runs = ids.map((id) => ({ ...idOf(id), isPeeked: Number(isPeeked(id, request)) }));
+  const runs = ids.map((id, at) => ({
+    collection: id.collection,
+    key: id.key,
+    isPeeked: Number(isPeeked(id, request)),
+    hasGuard: Number(guards[at] !== undefined),
+  }));
+  // Any other record is always claimed.
+  const unsure = runs.map((run, at) =>
+    run.isPeeked || run.hasGuard ? { ...idOf(run), isPeeked: run.isPeeked, ...guardIdOf(guards[at]) } : null,
+  );
   const steps: Step[] = [
-    [CLAIM, runs.map((run, at) => ({ ...run, hasGuard: Number(guards[at] !== undefined) }))],
-    [UNCLAIMED, runs.map((run, at) => ({ ...run, ...guardIdOf(guards[at]) }))],
+    [CLAIM, runs],
+    [UNCLAIMED, unsure],
     [ALARMS, ids.map(idOf)],
   ];
   const [claimed = [], unclaimed = [], alarms = []] = await database.run("write", steps, request.maxBytes);
@@ -71,7 +80,8 @@ export async function read(
   ids: readonly RecordId[],
   maxBytes?: number,
 ): Promise<(StoredRecord | null)[]> {
-  const steps = [READ, ALARMS].map((sql): Step => [sql, ids.map(idOf)]);
+  const runs = ids.map(idOf);
+  const steps = [READ, ALARMS].map((sql): Step => [sql, runs]);
   const [records = [], alarms = []] = await database.run("read", steps, maxBytes);
   return records.map(([record], at) => recordOf(record, alarms[at]));
 }
@@ -96,11 +106,11 @@ const SET_ALARM = `
 const DELETE_ALARM = `DELETE FROM rollcall_alarms WHERE ${ID} AND name = :name AND ${IS_CURRENT}`;
 const WRITE = `
   UPDATE rollcall_states SET version = abs(version) + 1, state = iif(:keepsState, state, :state)
-  WHERE ${CURRENT} RETURNING 1`;
+  WHERE ${CURRENT}`;
 const NOTE_REMOVAL = `UPDATE rollcall_meta SET value = max(value, abs(:version) + 1) WHERE name = 'removed' AND ${IS_CURRENT}`;
 const REMOVE = `
   DELETE FROM rollcall_states AS s
-  WHERE ${CURRENT} AND iif(:keepsState, state, :state) IS NULL AND NOT ${HAS_ALARM} RETURNING 1`;
+  WHERE ${CURRENT} AND iif(:keepsState, state, :state) IS NULL AND NOT ${HAS_ALARM}`;
 
 /** Each statement checks the version. So those that change it come last. */
 export async function commit(database: Database, writes: readonly RecordWrite[]): Promise<WriteResult[]> {
@@ -130,8 +140,8 @@ export async function commit(database: Database, writes: readonly RecordWrite[])
     [SET_ALARM, set],
     [DELETE_ALARM, deleted],
     [NOTE_REMOVAL, last.map(versionOf)],
-    [REMOVE, last.map(stateOf)],
-    [WRITE, writes.map(stateOf)],
+    [REMOVE, last.map(stateOf), "changes"],
+    [WRITE, writes.map(stateOf), "changes"],
   ]);
   const removed = new Set(last.filter((_, index) => removals[index]?.length));
   return writes.map((write, index) => (written[index]?.length || removed.has(write) ? "ok" : "fenced"));
