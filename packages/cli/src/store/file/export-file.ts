@@ -76,30 +76,32 @@ export class ExportFile {
     let bytesBefore = 0;
     let number = 1;
     try {
-      for await (const text of linesOf(this.#input.chunks())) {
-        if (text !== "") {
-          if (part === "end") throw new LineError("follows the trailer. Import one export at a time");
-          const fields = parseLine(text);
-          if (part === "header") {
-            const { isWhole, system, types } = readHeader(fields);
-            // The pages of a type belong to it, whether or not the header lists them.
-            const all = types.flatMap((type) => (isPages(type) ? type : [type, pagesOf(type)]));
-            [this.system, this.types, this.isWhole] = [this.system || system, new Set(all), isWhole];
-            part = "records";
-          } else if ("end" in fields) {
-            checkTrailer(fields, totals);
-            part = "end";
-          } else {
-            const entry = readRecord(fields, this.types, this.system);
-            check(entry);
-            addTo(totals, entry);
-            batch.push(entry);
+      for await (const lines of linesOf(this.#input.chunks())) {
+        for (const text of lines) {
+          if (text !== "") {
+            if (part === "end") throw new LineError("follows the trailer. Import one export at a time");
+            const fields = parseLine(text);
+            if (part === "header") {
+              const { isWhole, system, types } = readHeader(fields);
+              // The pages of a type belong to it, whether or not the header lists them.
+              const all = types.flatMap((type) => (isPages(type) ? type : [type, pagesOf(type)]));
+              [this.system, this.types, this.isWhole] = [this.system || system, new Set(all), isWhole];
+              part = "records";
+            } else if ("end" in fields) {
+              checkTrailer(fields, totals);
+              part = "end";
+            } else {
+              const entry = readRecord(fields, this.types, this.system);
+              check(entry);
+              addTo(totals, entry);
+              batch.push(entry);
+            }
           }
+          number++;
+          if (batch.length < BATCH.rows && totals.bytes - bytesBefore < BATCH.bytes) continue;
+          yield batch;
+          [batch, bytesBefore] = [[], totals.bytes];
         }
-        number++;
-        if (batch.length < BATCH.rows && totals.bytes - bytesBefore < BATCH.bytes) continue;
-        yield batch;
-        [batch, bytesBefore] = [[], totals.bytes];
       }
     } catch (error) {
       throw error instanceof LineError ? new Error(`${name}: line ${number} ${error.message}`) : error;

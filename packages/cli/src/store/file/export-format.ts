@@ -73,7 +73,10 @@ export function readRecord({ alarms, key, state, type }: Fields, types: Readonly
   need(isText(key), `needs a key that is ${TEXT}`);
   need(state === null || isText(state), `needs a state that is null, or ${TEXT}`);
   need(Array.isArray(alarms) && alarms.every(isAlarm), "needs alarms: a list of { name, at }, with at in milliseconds");
-  need(new Set(alarms.map(({ name }) => name)).size === alarms.length, "has two alarms of one name");
+  need(
+    alarms.length < 2 || new Set(alarms.map(({ name }) => name)).size === alarms.length,
+    "has two alarms of one name",
+  );
   need(!isEmpty({ state, alarms }), "has neither a state nor alarms. Delete it");
   return { collection: `${system}/${type}`, key, state, alarms: alarms.map(({ at, name }) => ({ name, at })) };
 }

@@ -7,32 +7,39 @@ const MAX_LINE_BYTES = 400 * 2 ** 20;
 const LINE_FEED = 0x0a;
 
 /**
- * Splits a file into lines, without surrounding white space. It is UTF-8, unless a byte order mark names UTF-16.
+ * Splits a file into lines, without surrounding white space, and yields those of each chunk together. The file is UTF-8,
+ * unless a byte order mark names UTF-16.
  *
  * @throws LineError for the line after the last one that it has yielded
  */
-export async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+export async function* linesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
   let parts: Buffer[] = [];
   let size = 0;
-  const take = () => {
-    const bytes = parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
-    [parts, size] = [[], 0];
-    if (!isUtf8(bytes))
-      throw new LineError("is not valid UTF-8. The file is truncated, or was saved in another encoding");
-    return bytes.toString().trim();
-  };
   for await (const chunk of inUtf8(chunks)) {
-    let from = 0;
-    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, from)) {
-      parts.push(chunk.subarray(from, end));
-      from = end + 1;
-      yield take();
+    const end = chunk.lastIndexOf(LINE_FEED);
+    if (end >= 0) {
+      const whole = Buffer.concat([...parts, chunk.subarray(0, end)]);
+      [parts, size] = [[], 0];
+      yield* decoded(whole);
     }
-    parts.push(chunk.subarray(from));
-    size += chunk.length - from;
+    parts.push(chunk.subarray(end + 1));
+    size += chunk.length - (end + 1);
     if (size > MAX_LINE_BYTES) throw new LineError("is longer than any record. Check the name of the file");
   }
-  if (size > 0) yield take();
+  if (size > 0) yield* decoded(Buffer.concat(parts));
+}
+
+/** Yields whole lines, up to the first one that is not valid. */
+function* decoded(bytes: Buffer): Generator<string[]> {
+  if (isUtf8(bytes))
+    return yield bytes
+      .toString()
+      .split("\n")
+      .map((line) => line.trim());
+  for (let from = 0, end = bytes.indexOf(LINE_FEED); end >= 0; from = end + 1, end = bytes.indexOf(LINE_FEED, from)) {
+    yield* decoded(bytes.subarray(from, end));
+  }
+  throw new LineError("is not valid UTF-8. The file is truncated, or was saved in another encoding");
 }
 
 async function* inUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -1,7 +1,7 @@
 import { count, enumerate } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
-import type { Change, Records } from "./records.js";
-import { describeId, type Entry, isEmpty, isSame } from "./stored-form.js";
+import type { Records } from "./records.js";
+import { type Change, describeId, type Entry, isEmpty, isSame } from "./stored-form.js";
 
 const EXAMPLES = 3;
 

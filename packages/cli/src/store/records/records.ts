@@ -4,13 +4,14 @@ import type { KeysQuery, RecordId, RecordWrite, Store } from "@rollcall/core/sto
 import type { Retries } from "./retries.js";
 import {
   bytesOf,
+  type Change,
   type Contents,
   describeId,
   type Entry,
   isDataType,
   isEmpty,
   isSame,
-  shardOfEntry,
+  type Loaded,
   systemIn,
   typeIn,
 } from "./stored-form.js";
@@ -22,13 +23,6 @@ export const BATCH = { rows: 1_000, bytes: 4 * 2 ** 20 };
 const MAX_ALARMS = 5_000;
 
 export const NOTHING: Contents = { state: null, alarms: [] };
-
-export interface Loaded extends Entry {
-  readonly version: number;
-}
-
-/** What a claimed record is to hold. */
-export type Change = readonly [claimed: Loaded, contents: Contents];
 
 /** Reads and writes any number of records in bounded requests, with the methods that a store has. */
 export class Records {
@@ -95,7 +89,7 @@ export class Records {
   async *read(ids: readonly RecordId[]): AsyncGenerator<Entry[]> {
     for await (const batch of this.#load(ids, this.canRead ? "read" : "claim")) {
       // A claim has created these. If a node has claimed one since, it stays.
-      if (!this.canRead) await this.#commit(batch.filter(isEmpty).map((created) => writeOf([created, NOTHING])));
+      if (!this.canRead) await this.#change(batch.filter(isEmpty).map((created) => [created, NOTHING]));
       yield batch;
     }
   }
@@ -116,7 +110,7 @@ export class Records {
 
   /** @throws Error if a record has changed since its claim */
   async write(changes: readonly Change[]): Promise<void> {
-    const [fenced] = await this.#commit(changes.map(writeOf));
+    const [fenced] = await this.#change(changes);
     if (fenced === undefined) return;
     throw new Error(`a node or another command has loaded ${describeId(fenced)} meanwhile. Stop it.`);
   }
@@ -154,6 +148,12 @@ export class Records {
   }
 
   /** @returns the writes that were fenced */
+  async #change(changes: readonly Change[]): Promise<RecordWrite[]> {
+    // Loaded on demand: only a write needs the shards, and with them the whole runtime of actors.
+    const { writeOf } = await import("./record-write.js");
+    return this.#commit(changes.map(writeOf));
+  }
+
   async #commit(writes: readonly RecordWrite[]): Promise<RecordWrite[]> {
     const [first] = writes;
     if (first === undefined) return [];
@@ -201,14 +201,4 @@ export class Records {
     }
     return { applied, others };
   }
-}
-
-function writeOf([claimed, contents]: Change): RecordWrite {
-  const { collection, key, version } = claimed;
-  const { alarms, state } = contents;
-  const kept = new Set(alarms.map(({ name }) => name));
-  const deleted = claimed.alarms.filter(({ name }) => !kept.has(name)).map(({ name }) => ({ name, at: null }));
-  const isLast = isEmpty(contents);
-  const shard = shardOfEntry(isLast ? claimed : { collection, key, state, alarms });
-  return { collection, key, version, state, alarms: [...alarms, ...deleted], shard, isLast };
 }

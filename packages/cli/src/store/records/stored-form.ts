@@ -1,7 +1,6 @@
 /** The names and keys of docs/reference/stored-form.md. A *type* is a collection without its system. */
 import { excerpt } from "@rollcall/core/internal";
 import type { RecordId, StoredAlarm } from "@rollcall/core/store";
-import { nameOf, shardOf, shardOfWorker } from "@rollcall/entities/internal";
 import { UsageError } from "../../command-line/command.js";
 
 /** What a record holds. */
@@ -11,6 +10,13 @@ export interface Contents {
 }
 
 export interface Entry extends RecordId, Contents {}
+
+export interface Loaded extends Entry {
+  readonly version: number;
+}
+
+/** What a claimed record is to hold. */
+export type Change = readonly [claimed: Loaded, contents: Contents];
 
 export const SYSTEM = /^[\w.-]{1,64}$/;
 export const ENTITY_TYPE = /^[\w-]{1,64}$/;
@@ -43,8 +49,9 @@ export function isSame(one: Contents, other: Contents): boolean {
 
 /** The size of the key, the state and the names of the alarms in UTF-8. */
 export function bytesOf({ alarms, key, state }: Entry): number {
-  const texts = [key, state ?? "", ...alarms.map(({ name }) => name)];
-  return texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0);
+  let bytes = Buffer.byteLength(key) + Buffer.byteLength(state ?? "");
+  for (const { name } of alarms) bytes += Buffer.byteLength(name);
+  return bytes;
 }
 
 export function isJob({ collection, key, state }: Entry): boolean {
@@ -62,19 +69,6 @@ export function isJob({ collection, key, state }: Entry): boolean {
 /** The stored key of an entity, as it is in a type that it does not share. */
 export function withoutPrefix(key: string): string {
   return key.startsWith(SHARED_KEY_PREFIX.entity) ? key.slice(SHARED_KEY_PREFIX.entity.length) : key;
-}
-
-export function shardOfEntry(entry: Entry): number {
-  const type = typeIn(entry.collection);
-  const isWorker = WORKER_TYPE.test(type);
-  if (!isWorker && (!ENTITY_TYPE.test(type) || isJob(entry))) return 0;
-  const key = withoutPrefix(entry.key).replace(/\uffff[01]/g, (found) => (found === "\uffff0" ? "\0" : "\uffff"));
-  try {
-    return isWorker ? shardOfWorker(nameOf(typeIn(type), key)) : shardOf(nameOf(type, key));
-  } catch {
-    // No entity can have this key. A row that was added by hand must not prevent a restore.
-    return 0;
-  }
 }
 
 /** `"ada" in shop/cart` */

@@ -16,14 +16,17 @@ interface Sections {
 /** The name of a list of sends has their receiver, or an address such as `$entity.wallet.*` for all keys of a type. */
 const BACKLOG = /(?<=^\uffffsends ").+(?="$)/;
 
+/** Most records have none. */
+const NO_SECTIONS: Sections = {};
+
 const membersOf = <Member>(section: Section<Member> | undefined) => Object.values(section ?? {});
 
 /** Undefined if the state is damaged, or a later release has written it. */
 export function sectionsOf({ collection, state }: Entry): Sections | undefined {
-  if (state === null || isPages(collection) || state.startsWith('{"format":1,')) return {};
+  if (state === null || isPages(collection) || state.startsWith('{"format":1,')) return NO_SECTIONS;
   try {
     const parsed = JSON.parse(state);
-    if (parsed.format === 1) return {};
+    if (parsed.format === 1) return NO_SECTIONS;
     return [2, 3, 4].includes(parsed.format) && isIntact(parsed) ? parsed : undefined;
   } catch {
     // Damaged records are copied, too.
@@ -40,8 +43,10 @@ function isIntact(sections: Sections): boolean {
 
 /** The pages that the record needs, oldest first. It still has the entries of pages that are being written. */
 export function livePagesOf(entry: Entry): RecordId[] {
+  const lists = sectionsOf(entry)?.lists;
+  if (lists === undefined) return [];
   const collection = pagesOf(entry.collection);
-  return membersOf(sectionsOf(entry)?.lists).flatMap(({ firstPage, generation, nextPage }) =>
+  return membersOf(lists).flatMap(({ firstPage, generation, nextPage }) =>
     Array.from({ length: nextPage - firstPage }, (_, at) => ({ collection, key: `${generation}.${firstPage + at}` })),
   );
 }
@@ -77,8 +82,8 @@ export function receiversIn(sections: Sections): string[] {
 
 /** Whether the record is the sender or the receiver of a send that is under way. */
 export function hasSends(entry: Entry): boolean {
-  const sections = sectionsOf(entry) ?? {};
-  return receiversIn(sections).length + membersOf(sections.received).length > 0;
+  const sections = sectionsOf(entry) ?? NO_SECTIONS;
+  return sections !== NO_SECTIONS && receiversIn(sections).length + membersOf(sections.received).length > 0;
 }
 
 /** The state with other names of receivers. It is the same string if no name changes. */

@@ -18,8 +18,8 @@ export async function* withPages(records: Records, collection: string, onMissing
   const isNew = (entry: Entry) => entry.collection === collection || pages.add(entry);
   let unreadable: IdSet | undefined;
   for await (const batch of records.all(collection)) {
-    for (const group of groupsOf(batch)) {
-      for await (const entries of completed(records, group, onMissing)) {
+    for (const [group, pageCount] of groupsOf(batch)) {
+      for await (const entries of pageCount === 0 ? [group] : completed(records, group, onMissing)) {
         for (const entry of entries.filter((each) => sectionsOf(each) === undefined)) {
           unreadable ??= new IdSet();
           unreadable.add(entry);
@@ -36,17 +36,17 @@ export async function* withPages(records: Records, collection: string, onMissing
 }
 
 /** Records with few pages share their requests. */
-function* groupsOf(entries: readonly Entry[]): Generator<Entry[]> {
+function* groupsOf(entries: readonly Entry[]): Generator<[group: Entry[], pages: number]> {
   let group: Entry[] = [];
   let pages = 0;
   for (const entry of entries) {
     group.push(entry);
     pages += livePagesOf(entry).length;
     if (pages < BATCH.rows) continue;
-    yield group;
+    yield [group, pages];
     [group, pages] = [[], 0];
   }
-  if (group.length > 0) yield group;
+  if (group.length > 0) yield [group, pages];
 }
 
 /** A node deletes a page only after its record has dropped it. So the record of a missing page is read again. */
