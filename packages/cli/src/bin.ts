@@ -1,10 +1,6 @@
 #!/usr/bin/env node
-// On an old Node.js, core throws an error that says what to install.
-await import("@rollcall/core").catch((error: Error) => {
-  console.error(`rollcall: ${error.message}`);
-  process.exit(1);
-});
-const { runProgram } = await import("./program.js");
+import { overviewFor } from "./command-line/overview.js";
+import { COMMANDS } from "./commands.js";
 
 // The reader closed the pipe, as `| head` does. Exit as a process that SIGPIPE ended.
 const SIGPIPE_EXIT_CODE = 141;
@@ -14,5 +10,16 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   process.exit(1);
 });
 
-// Not process.exit(), which would cut off output to a pipe and hide handles that were left open.
-process.exitCode = await runProgram(process.argv.slice(2), process);
+const args = process.argv.slice(2);
+const overview = overviewFor(args[0], COMMANDS);
+if (overview !== undefined) process.stdout.write(overview);
+else {
+  // On an old Node.js, core throws an error that says what to install.
+  await import("@rollcall/core").catch((error: Error) => {
+    console.error(`rollcall: ${error.message}`);
+    process.exit(1);
+  });
+  const { runProgram } = await import("./program.js");
+  // Not process.exit(), which would cut off output to a pipe and hide handles that were left open.
+  process.exitCode = await runProgram(args, process);
+}

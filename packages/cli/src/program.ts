@@ -1,16 +1,10 @@
-import { readFileSync } from "node:fs";
 import { nearestNames } from "@rollcall/core";
-import { certsCommand } from "./certs/certs-command.js";
 import { quoted, readOptions } from "./command-line/arguments.js";
-import { type Command, UsageError } from "./command-line/command.js";
-import { commandUsage, programUsage } from "./command-line/usage.js";
-import { demoCommand } from "./demo/demo-command.js";
-import { discoverCommand } from "./discover/discover-command.js";
-import { LIVE_COMMANDS } from "./live/live-commands.js";
-import { STORE_COMMANDS } from "./store/store-commands.js";
+import { type ListedCommand, UsageError } from "./command-line/command.js";
+import { asksForHelp, overviewFor, programUsage } from "./command-line/overview.js";
+import { commandUsage } from "./command-line/usage.js";
+import { COMMANDS } from "./commands.js";
 import type { Terminal } from "./terminal/terminal.js";
-
-const COMMANDS: readonly Command[] = [demoCommand, discoverCommand, ...LIVE_COMMANDS, ...STORE_COMMANDS, certsCommand];
 
 /**
  * Runs the `rollcall` command.
@@ -22,20 +16,17 @@ const COMMANDS: readonly Command[] = [demoCommand, discoverCommand, ...LIVE_COMM
 export async function runProgram(
   args: readonly string[],
   terminal: Terminal,
-  commands: readonly Command[] = COMMANDS,
+  commands: readonly ListedCommand[] = COMMANDS,
 ): Promise<number> {
   const { stdout, stderr } = terminal;
   const [name] = args;
-  if (asksForHelp(name)) {
-    stdout.write(programUsage(commands));
+  const overview = overviewFor(name, commands);
+  if (overview !== undefined) {
+    stdout.write(overview);
     return 0;
   }
-  if (name === "--version" || name === "-v") {
-    stdout.write(`${version()}\n`);
-    return 0;
-  }
-  const command = commands.find((each) => each.name.split(" ").every((word, at) => word === args[at]));
-  if (command === undefined) {
+  const listed = commands.find((each) => each.name.split(" ").every((word, at) => word === args[at]));
+  if (listed === undefined) {
     const group = commands.filter((each) => each.name.startsWith(`${name} `));
     const [typed, choices] = group.length > 0 ? [args[1], group] : [name, commands];
     if (asksForHelp(typed)) {
@@ -47,12 +38,13 @@ export async function runProgram(
     stderr.write(`${problem}${programUsage(choices)}`);
     return 2;
   }
-  const rest = args.slice(command.name.split(" ").length);
+  const command = await listed.load();
+  const rest = args.slice(listed.name.split(" ").length);
   try {
     const required = [command.argument, command.secondArgument, command.thirdArgument];
     const values = readOptions(rest, command.options, ...required, command.lastArgument);
     if (values.help === true) {
-      stdout.write(commandUsage(command));
+      stdout.write(commandUsage(listed.name, command));
       if (command.moreHelp) stdout.write(`\n${await command.moreHelp()}`);
       return 0;
     }
@@ -61,22 +53,13 @@ export async function runProgram(
     return await command.run(values, terminal);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    stderr.write(`rollcall ${command.name}: ${error.message}\nSee rollcall ${command.name} --help.\n`);
+    stderr.write(`rollcall ${listed.name}: ${error.message}\nSee rollcall ${listed.name} --help.\n`);
     return 2;
   }
-}
-
-function asksForHelp(argument: string | undefined): boolean {
-  return argument === "--help" || argument === "-h" || argument === "help";
 }
 
 function unknown(name: string, names: readonly string[]): string {
   if (name.startsWith("-")) return `unknown option ${name}`;
   const [nearest] = nearestNames(name, names);
   return `unknown command ${quoted(name)}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
-}
-
-function version(): string {
-  const manifest = readFileSync(new URL("../package.json", import.meta.url), "utf8");
-  return (JSON.parse(manifest) as { version: string }).version;
 }

@@ -7,8 +7,6 @@ import { MemoryTerminal } from "./support/memory-terminal.js";
 
 /** A command that records its options. */
 class Greet implements Command {
-  readonly name = "greet";
-  readonly summary = "Says hello.";
   readonly description = "Says hello to a person.";
   readonly options = {
     whom: { type: "string", short: "w", value: "NAME", help: "To whom." },
@@ -27,7 +25,7 @@ class Greet implements Command {
 async function call(...args: string[]) {
   const terminal = new MemoryTerminal();
   const greet = new Greet();
-  const code = await runProgram(args, terminal, [greet]);
+  const code = await runProgram(args, terminal, [{ name: "greet", summary: "Says hello.", load: async () => greet }]);
   return { code, values: greet.values, out: terminal.out, err: terminal.err };
 }
 

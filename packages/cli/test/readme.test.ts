@@ -4,7 +4,7 @@ import { CERTS_OPTIONS } from "../src/certs/certs-options.js";
 import type { OptionSpecs } from "../src/command-line/command.js";
 import { DEMO_OPTIONS } from "../src/demo/demo-options.js";
 import { DISCOVER_OPTIONS } from "../src/discover/discover-command.js";
-import { LIVE_COMMANDS, OWN_OPTIONS } from "../src/live/live-commands.js";
+import { OWN_OPTIONS } from "../src/live/live-commands.js";
 import { LIVE_OPTIONS } from "../src/live/live-options.js";
 import { runProgram } from "../src/program.js";
 import { STORE_OPTIONS } from "../src/store/store-commands.js";
@@ -15,7 +15,7 @@ const LIVE = /^the state of running nodes/;
 const TOPICS: Readonly<Record<string, RegExp>> = {
   demo: /^a demo /,
   discover: /^listings /,
-  ...Object.fromEntries(LIVE_COMMANDS.map(({ name }) => [name, LIVE])),
+  ...Object.fromEntries(Object.keys(OWN_OPTIONS).map((name) => [name, LIVE])),
   store: /^exports of stores/,
   certs: /^certificates/,
 };

@@ -3,8 +3,6 @@ import { CERTS_OPTIONS, readCertsOptions } from "./certs-options.js";
 
 /** `rollcall certs`: a certificate authority and certificates for trying out TLS. */
 export const certsCommand: Command = {
-  name: "certs",
-  summary: "Create a certificate authority and node certificates for trying out TLS.",
   description: `Creates a certificate authority and one certificate per node, and prints the settings that use them.
 The keys are ECDSA keys on P-256. If the folder already contains a CA, it signs the new certificates, so you can
 add nodes and renew certificates. Anyone with the CA's key (ca.key) can create nodes: do not copy it to them.

@@ -15,11 +15,16 @@ export type OptionSpecs = Readonly<Record<string, OptionSpec>>;
 /** The options on the command line, by name. The argument of the command is among them, by its own name. */
 export type OptionValues = Readonly<Record<string, string | boolean | undefined>>;
 
-export interface Command {
+/** An entry in the list of commands. */
+export interface ListedCommand {
   /** One word, or two for a command of a group, such as `store export`. */
   readonly name: string;
   /** One line, for the list of commands. */
   readonly summary: string;
+  load(): Promise<Command>;
+}
+
+export interface Command {
   /** The text above the options in the command's help. */
   readonly description: string;
   /** The end of the help, if it depends on what is installed. */

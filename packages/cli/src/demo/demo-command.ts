@@ -8,8 +8,6 @@ import { paletteFor } from "../terminal/terminal.js";
 import { DEMO_OPTIONS, readDemoOptions, readRoomsOptions } from "./demo-options.js";
 
 export const demoCommand: Command = {
-  name: "demo",
-  summary: "Start processes on this machine that find each other and form a cluster.",
   description: `Starts processes that do not know each other's addresses, and prints what each node sees.
 The nodes find each other and form a cluster. Another node joins, the leader leaves, and a killed node is replaced.
 Meanwhile, actors on the nodes call and watch each other, and a cluster singleton moves between nodes. At the end, one

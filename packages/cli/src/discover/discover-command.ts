@@ -32,8 +32,6 @@ async function examples(): Promise<string> {
 
 /** `rollcall discover`: shows whether the registry or the cluster is at fault. */
 export const discoverCommand: Command = {
-  name: "discover",
-  summary: "Show which nodes a registry lists, or register one.",
   description: `Prints the current listing of a discovery, as the nodes of a cluster get it. <where> is a mechanism with the name of
 the service, or a module of yours. Plugins among the dependencies of the project add their mechanisms.
 

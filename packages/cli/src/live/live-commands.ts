@@ -34,17 +34,15 @@ export const OWN_OPTIONS = {
   down: { ...YES, force: { type: "boolean", help: "Remove it even if it is reachable." } },
 } satisfies Readonly<Record<string, OptionSpecs>>;
 
+export type LiveName = keyof typeof OWN_OPTIONS;
+
 /** What differs between the commands. Each loads its code on demand. */
-const DEFINITIONS: readonly (Pick<
-  Command,
-  "summary" | "description" | "argument" | "secondArgument" | "thirdArgument" | "lastArgument" | "isArgumentOptional"
-> & {
-  readonly name: keyof typeof OWN_OPTIONS;
+interface Definition extends Omit<Command, "options" | "run"> {
   readonly load: () => Promise<LiveWork>;
-})[] = [
-  {
-    name: "members",
-    summary: "List the members of a running cluster, and check it.",
+}
+
+const DEFINITIONS: Readonly<Record<LiveName, Definition>> = {
+  members: {
     description: `Prints the members as one node sees them. It reports the same problems as
 rollcall explain. With --wait, the exit code depends on the members alone.
 
@@ -54,9 +52,7 @@ rollcall explain. With --wait, the exit code depends on the members alone.
 ${EXIT_CODES}`,
     load: async () => (await import("./run-members.js")).showMembers,
   },
-  {
-    name: "explain",
-    summary: "Say what is wrong with a running node, and what to do.",
+  explain: {
     description: `Prints what is wrong from the view of a node, the most important first. [node]
 is another member, as host:port.
 
@@ -65,27 +61,21 @@ ${EXIT_CODES}`,
     isArgumentOptional: true,
     load: async () => (await import("./run-explain.js")).explain,
   },
-  {
-    name: "events",
-    summary: "Follow the changes of a running cluster.",
+  events: {
     description: `Prints each change as it comes, until Ctrl-C. Connects again if the node is
 restarted.
 
 Exit codes: 0 after Ctrl-C, 2 invalid arguments, 3 no node responded at first.`,
     load: async () => (await import("./run-events.js")).follow,
   },
-  {
-    name: "top",
-    summary: "Watch load and calls of all nodes.",
+  top: {
     description: `Shows the nodes with their load, and the methods that are called most, until q
 or Ctrl-C. Prints them once if the output is no terminal.
 
 ${EXIT_CODES}`,
     load: async () => (await import("./run-top.js")).top,
   },
-  {
-    name: "keys",
-    summary: "List the busiest, slowest, largest and failing keys.",
+  keys: {
     description: `Prints up to ten keys of each kind for each type of entities, or for [type].
 Calls and times are those of this minute and the one before.
 
@@ -94,9 +84,7 @@ ${EXIT_CODES}`,
     isArgumentOptional: true,
     load: async () => (await import("./run-keys.js")).keys,
   },
-  {
-    name: "entity",
-    summary: "Look at one entity, or repair it.",
+  entity: {
     description: `Prints the owner of an entity, its calls, last error, size, sends and alarms,
 without starting it. Each repair stops the entity first. Repairs and --values
 need the token.
@@ -110,9 +98,7 @@ Exit codes: 0 done, 1 there is no such entity, alarm or send, or it has failed,
     secondArgument: "key",
     load: async () => (await import("./run-entity.js")).entity,
   },
-  {
-    name: "call",
-    summary: "Call a method of an entity.",
+  call: {
     description: `Prints the result as JSON. [arguments] is one JSON array. The program has to
 name the method in the option callable of its management. Needs the token.
 
@@ -127,9 +113,7 @@ arguments, 3 no node responded. After a timeout, the method may have run.`,
     lastArgument: "arguments",
     load: async () => (await import("./run-call.js")).call,
   },
-  {
-    name: "leave",
-    summary: "Let a node leave its cluster gracefully.",
+  leave: {
     description: `The node finishes its calls, hands over its singletons, and ends. [node] is
 another member, as host:port. Returns when the node has left. Needs the token.
 
@@ -139,9 +123,7 @@ responded.`,
     isArgumentOptional: true,
     load: async () => (await import("./run-removal.js")).leave,
   },
-  {
-    name: "down",
-    summary: "Remove a node that does not respond from its cluster.",
+  down: {
     description: `The other members give the node up: its calls fail, and its singletons start
 elsewhere. This cannot be undone; the process has to be restarted. Needs the
 token. A reachable member is refused without --force: use rollcall leave.
@@ -151,12 +133,14 @@ arguments, 3 no node responded.`,
     argument: "node",
     load: async () => (await import("./run-removal.js")).down,
   },
-];
+};
 
-/** The commands for a live node. */
-export const LIVE_COMMANDS: readonly Command[] = DEFINITIONS.map(({ load, ...definition }) => ({
-  ...definition,
-  options: { ...OWN_OPTIONS[definition.name], ...LIVE_OPTIONS },
-  run: async (values, terminal) =>
-    (await import("./live-session.js")).runLive(definition.name, await load(), values, terminal),
-}));
+/** A command for a live node. */
+export function liveCommand(name: LiveName): Command {
+  const { load, ...definition } = DEFINITIONS[name];
+  return {
+    ...definition,
+    options: { ...OWN_OPTIONS[name], ...LIVE_OPTIONS },
+    run: async (values, terminal) => (await import("./live-session.js")).runLive(name, await load(), values, terminal),
+  };
+}

@@ -63,18 +63,17 @@ const WHERE = `[where] is the store. Its default is the variable ROLLCALL_STORE,
 
 Exits with code 0 when it is done, with code 1 if it has failed or refused, and with code 2 for invalid arguments.`;
 
+export type StoreName = keyof typeof STORE_OPTIONS;
+
 type Run = (session: Session) => Promise<void>;
 
 /** @param prepare checks the options. It loads its code on demand, which other commands do not need */
 function storeCommand(
-  name: keyof typeof STORE_OPTIONS,
-  summary: string,
+  name: StoreName,
   description: string,
   prepare: (values: OptionValues, terminal: Terminal) => Promise<Run>,
 ): Command {
   return {
-    name: `store ${name}`,
-    summary,
     description: `${description}\n\n${WHERE}`,
     argument: "where",
     isArgumentOptional: true,
@@ -91,25 +90,22 @@ function storeCommand(
   };
 }
 
-export const STORE_COMMANDS: readonly Command[] = [
-  storeCommand(
+export const STORE_COMMANDS: Readonly<Record<StoreName, Command>> = {
+  export: storeCommand(
     "export",
-    "Write the states and alarms of a system as JSON Lines.",
     `Exports entities, singletons and jobs with their alarms and lists. Nodes may run meanwhile; each record is then
 consistent, but two records can be from different moments, so a restore can double or lose sends.
 --file replaces an earlier export only when the new one is complete.`,
     async (values) => (await import("./run-export.js")).prepareExport(values),
   ),
-  storeCommand(
+  import: storeCommand(
     "import",
-    "Write an export to a store.",
     `Stop all nodes that host stored types first. The command checks the whole file before it writes. It skips equal
 records, and refuses if the store has different or further ones. After an interruption, run it again.`,
     async (values, terminal) => (await import("./run-import.js")).prepareImport(values, terminal),
   ),
-  storeCommand(
+  rename: storeCommand(
     "rename",
-    "Move the states and alarms of a type to a new name.",
     `Stop all nodes that host stored types first. The command deletes a record only when its copy is durable, and never
 overwrites a different one. After an interruption, run it again.`,
     async (values) =>
@@ -117,4 +113,4 @@ overwrites a different one. After an interruption, run it again.`,
         ? (await import("./run-rename.js")).prepareRename(values)
         : (await import("./run-service-rename.js")).prepareServiceRename(values),
   ),
-];
+};
