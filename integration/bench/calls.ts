@@ -9,13 +9,14 @@ import { measureMemory } from "./calls/memory.ts";
 import { measureOnOneCore } from "./calls/one-core.ts";
 import { startPairs } from "./calls/pair.ts";
 import { measureProcessorTime } from "./calls/processor-time.ts";
+import { measureRows } from "./calls/rows.ts";
 import { measureThroughput } from "./calls/throughput.ts";
 import { measureTracing } from "./calls/tracing.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, oneOf, someOf } from "./lib/options.ts";
 import { Processes } from "./lib/processes.ts";
 
-const PARTS = ["throughput", "one-core", "processor", "lone", "memory", "large", "tracing"] as const;
+const PARTS = ["throughput", "one-core", "processor", "lone", "rows", "memory", "large", "tracing"] as const;
 /** The lock in Redis belongs to the benchmark of entities. */
 const SUBJECTS = (Object.keys(CANDIDATES) as CandidateName[]).filter((name) => name !== "lock in Redis");
 
@@ -44,6 +45,7 @@ await benchmark(OPTIONS, async (options) => {
   }
   if (has("lone")) await measureLoneCalls(options.pairs);
   if (has("processor")) await measureProcessorTime();
+  if (has("rows")) await measureRows(rounds, slack);
   if (has("memory")) await measureMemory(quick ? 200_000 : 1_000_000, slack);
   if (only === "large") await measureLargeCalls(rounds, seconds * 500, slack);
   if (only === "tracing") await measureTracing();

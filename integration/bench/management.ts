@@ -1,7 +1,7 @@
 /**
  * Measures how long the management of one node takes to answer a read; the benchmark `metrics` measures a scrape. The
  * other members are real nodes on a simulated network, in the same process. The requests come over a real connection,
- * and their client runs in this process, too.
+ * and their client runs in this process, too. Also measures the start of the command `rollcall`.
  */
 
 import { once } from "node:events";
@@ -16,6 +16,7 @@ import { number } from "./lib/options.ts";
 import { median, percentile } from "./lib/statistics.ts";
 import { Table } from "./lib/table.ts";
 import { verdicts } from "./lib/verdicts.ts";
+import { measureCommandStart } from "./management/command-start.ts";
 
 /** The limit for the median of the processor time, which other work on the machine hardly changes, in milliseconds. */
 const LIMIT_MS = 5;
@@ -35,6 +36,7 @@ await benchmark(OPTIONS, async ({ members, requests }) => {
   const server = createServer(managementHandler(system, { requireToken: false }));
   await once(server.listen(0, "127.0.0.1"), "listening");
   await measure(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, members, requests);
+  await measureCommandStart();
 });
 
 async function measure(url: string, members: number, requests: number): Promise<void> {

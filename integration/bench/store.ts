@@ -1,4 +1,4 @@
-/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, many keys, loads, memory, and tenure. */
+/** Measures entities with `postgresStore`: writes against SQL by hand, reads against entities without a store, alarms, many keys, export and import, loads, memory, and tenure. */
 import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, oneOf } from "./lib/options.ts";
@@ -8,10 +8,21 @@ import { measureKeys } from "./store/keys.ts";
 import { measureLoads } from "./store/loads.ts";
 import { measureFootprints, measureScan } from "./store/memory.ts";
 import { measureTenure } from "./store/tenure.ts";
+import { measureTransfer } from "./store/transfer.ts";
 
 const OPTIONS = {
   rounds: number("measurements of each candidate", { usual: 15, quick: 3 }),
-  only: oneOf("measure one part", ["writes", "reads", "alarms", "keys", "loads", "memory", "scan", "tenure"]),
+  only: oneOf("measure one part", [
+    "writes",
+    "reads",
+    "alarms",
+    "keys",
+    "transfer",
+    "loads",
+    "memory",
+    "scan",
+    "tenure",
+  ]),
   quick: flag("100,000 alarms of which 3,000 fire; 200,000 keys; tenure with 3 nodes"),
 };
 
@@ -31,6 +42,7 @@ await benchmark(OPTIONS, async ({ only, quick, rounds }) => {
     await measureAlarms(server.url(), { stored, firing, rounds });
   }
   if (has("keys")) await measureKeys(server.url(), quick ? 200_000 : 1_000_000);
+  if (has("transfer")) await measureTransfer(server.url(), Math.min(rounds, 3));
   if (has("loads")) await measureLoads(server.url());
   if (has("memory")) await measureFootprints(server.url());
   if (has("scan")) await measureScan(server.url(), quick ? 200_000 : 2_000_000);

@@ -2,15 +2,14 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { CLI } from "../lib/cli.ts";
 import { Processes } from "../lib/processes.ts";
 import { Table } from "../lib/table.ts";
 import { verdicts } from "../lib/verdicts.ts";
 import type * as Node from "./keys-node.ts";
 
 const NODE = new URL("keys-node.ts", import.meta.url);
-const CLI = fileURLToPath(new URL("../../../packages/cli/dist/bin.js", import.meta.url));
 const PRINT_PEAK = `data:text/javascript,process.on("exit",()=>console.log(process.resourceUsage().maxRSS))`;
 /** The default of `maxLive`, so the node leaves with as many entities at both sizes. */
 const STEP = 100_000;
