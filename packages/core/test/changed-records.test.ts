@@ -61,6 +61,17 @@ describe("a registry that names the changed record", () => {
     expect(seen.at(-1)).toBe("a:1");
   });
 
+  it("lists an instance that has crashed and returns with its id at another address, without a poll", async () => {
+    const { clock, records, registry, seen } = await world();
+    for (const host of ["old", "new"]) {
+      records.delete("old");
+      records.set(host, { host, port: 1, id: "web-0" });
+      registry.hint(host);
+      await clock.advance(200);
+    }
+    expect(seen.at(-1)).toBe("a:1,b:1,new:1");
+  });
+
   it("is polled on time for expired records and lost hints, although other hints keep coming", async () => {
     const { clock, records, registry, reads, seen } = await world();
     records.set("c", "c:1").delete("b");

@@ -19,7 +19,17 @@ export class SessionRecords {
     if (keys === undefined) this.#records = new Map(found);
     // The hint has meant something else, or the registry has lost records, and perhaps not only this one.
     else if (keys.some((key) => !found.has(key))) return this.read(request);
+    else if (this.#hasMoved(found)) return this.read(request);
     else for (const [key, entry] of found) this.#records.set(key, entry);
     return this.#records.values();
   }
+
+  /** Whether an id is also in another record. That record has probably expired, and would hide the new one. */
+  #hasMoved(found: ReadonlyMap<string, InstanceLike>): boolean {
+    const ids = new Set(found.values().map(idOf));
+    ids.delete(undefined);
+    return this.#records.entries().some(([key, entry]) => ids.has(idOf(entry)) && !found.has(key));
+  }
 }
+
+const idOf = (entry: InstanceLike): unknown => Object(entry).id;

@@ -91,15 +91,17 @@ export function pageOf(names: Iterable<string>, after: string): Page {
  * Each request goes to the owner of one shard, like any call, and names the other shards that this node takes to have
  * the same owner. Those that the response does not cover are asked for again in two halves. So few keys take one request
  * for each node, and each shard is listed once by its owner, however shards move.
+ *
+ * @param groupOf has the same result for the shards that may share a request
  */
 export async function* listKeys(
   type: string,
   ask: AskShard,
-  ownerOf: (shard: number) => unknown,
+  groupOf: (shard: number) => unknown,
 ): AsyncGenerator<string, undefined> {
   const page = (shard: number, after: string, others: readonly number[] = []) =>
     ask(shard, "page", after, others) as Promise<Page>;
-  const groups = [...Map.groupBy(ALL_SHARDS, ownerOf).values()];
+  const groups = [...Map.groupBy(ALL_SHARDS, groupOf).values()];
   /** Undefined without a store. */
   let listed: Set<string> | undefined;
   while (groups.length > 0) {

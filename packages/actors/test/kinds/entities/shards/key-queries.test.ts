@@ -36,6 +36,19 @@ describe("keys()", () => {
     expect([first, ...rest].sort()).toEqual(keys.sort());
   });
 
+  it("lists the keys of earlier calls of its node that were not awaited, also while shards move", async () => {
+    await using world = new MisbehavingWorld({ placement: DEFAULT_PLACEMENT });
+    const [{ tallies }, { system }] = await threeNodesWith([], world);
+    const leaving = system.shutdown();
+    for (let round = 0; round < 10; round++) {
+      const keys = keysUpTo(30, `round ${round}`);
+      const calls = keys.map((key) => tallies.get(key).add());
+      expect(await world.outcome(readAll(tallies.keys()))).toEqual(expect.arrayContaining(keys));
+      await world.outcome(Promise.all(calls));
+    }
+    await world.clock.settle(leaving);
+  });
+
   it("asks each shard once if no response covers other shards", async () => {
     const ask: AskShard = async (shard): Promise<Page> => ({ names: [nameOf("tally", `key ${shard}`)], isLast: true });
     const listed = await Array.fromAsync(listKeys("tally", ask, (shard) => shard % 3));
