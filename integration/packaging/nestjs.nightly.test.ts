@@ -8,10 +8,10 @@ import { PACKED } from "./packed-packages.ts";
 
 const NEST = ["common", "core", "platform-express", "platform-fastify", "platform-socket.io", "websockets", "testing"];
 const TOOLS = { jest: "30.5.2", "ts-jest": "29.4.15", "@types/jest": "30", "socket.io-client": "4" };
-/** What `nest new` writes. Nest 12 consists of ES modules, for which its Jest runs with a flag. */
+/** What `nest new` writes. Jest needs a flag for ES modules: for Nest 12, and for a part of the Fastify of Nest 11. */
 const PROJECTS = [
   { nest: "10", typescript: "5.9.3", module: "commonjs", flags: [] },
-  { nest: "11", typescript: "5.9.3", module: "nodenext", flags: [] },
+  { nest: "11", typescript: "5.9.3", module: "nodenext", flags: ["--experimental-vm-modules"] },
   { nest: "12", typescript: "6", module: "nodenext", flags: ["--experimental-vm-modules"] },
 ];
 const JEST = { rootDir: "src", testRegex: ".*\\.spec\\.ts$", transform: { "^.+\\.(t|j)s$": "ts-jest" } };
