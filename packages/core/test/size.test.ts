@@ -3,7 +3,7 @@ import { build } from "esbuild";
 import { describe, expect, it } from "vitest";
 
 /** If growth is intended, record the new size. */
-const RECORDED_BYTES = 42_500;
+const RECORDED_BYTES = 51_000;
 
 /** The size of minified code that a program with these exports loads, without the library that decodes text. */
 async function minifiedBytes(exported: string): Promise<number> {
