@@ -18,7 +18,10 @@ async function world() {
     return found;
   };
   const discovery = defineDiscovery({
-    ...{ name: "x", clock, random: noJitter, lookupRecords },
+    name: "x",
+    clock,
+    random: noJitter,
+    lookupRecords,
     lookup: async (request) => (await lookupRecords(request)).values(),
     changes({ signal }) {
       const hints = hintChannel(signal, () => {});
