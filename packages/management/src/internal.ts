@@ -13,5 +13,6 @@ export { findAll } from "./findings/find-all.js";
 export { processText } from "./findings/processes.js";
 export { describeProtection } from "./findings/protection.js";
 export { extensionsOf, jobsOf } from "./findings/reported.js";
+export { membersOf, withReports } from "./findings/seen-by.js";
 export { spareNotes } from "./findings/spares.js";
 export { refusalsText } from "./findings/storage.js";

@@ -67,6 +67,8 @@ export interface NodesReport {
   readonly nodes: readonly NodeReport[];
   /** Number of members beyond that. `GET /explain?node=` shows each of them. */
   readonly leftOut: number;
+  /** With `?keys=true`: the response of `GET /keys`, from the same node. */
+  readonly keys?: KeysReport;
 }
 
 /** A node's report on itself. If it has an `error`, the node did not answer, and all other fields but `load` are missing. */

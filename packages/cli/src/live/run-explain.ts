@@ -1,7 +1,14 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, indent } from "@rollcall/core/internal";
-import type { MembersReport, NodesReport } from "@rollcall/management";
-import { codesOf, describeProtection, type Finding, findAll } from "@rollcall/management/internal";
+import type { NodesReport } from "@rollcall/management";
+import {
+  clusterReportOf,
+  codesOf,
+  describeProtection,
+  type Finding,
+  findAll,
+  membersOf,
+} from "@rollcall/management/internal";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import type { Palette } from "../terminal/terminal.js";
@@ -13,27 +20,15 @@ export async function explain(session: LiveSession, { all, node }: OptionValues)
   const client = await session.connect();
   const route = node === undefined ? "explain" : `explain?node=${encodeURIComponent(String(node))}`;
   const explanation = await client.get<ClusterExplanation>(route);
-  const { leftOut, nodes: reports } = await client.get<NodesReport>("nodes");
-  const findings = findAll({ cluster: membersOf(explanation), reports, leftOut });
+  const seen = clusterReportOf(await client.get<NodesReport>("nodes"));
+  const findings = findAll(node === undefined ? seen : { ...seen, cluster: membersOf(explanation) });
   const { columns, paint } = session;
-  session.print({ findings, protection: describeProtection({ reports }), explanation }, (shown) => {
+  session.print({ findings, protection: describeProtection(seen), explanation }, (shown) => {
     const protection = shown.protection.flatMap((sentence) => wrap(sentence, columns)).join("\n");
     const text = `${findingsText(shown.explanation, shown.findings, columns, paint)}\n\n${protection}`.trimEnd();
     return all === true ? `${text}\n\n${formatExplanation(shown.explanation, { palette: paint })}` : text;
   });
   return findings.some(isProblem) ? EXIT_CODES.wrong : EXIT_CODES.fine;
-}
-
-/** The members as the explained node sees them, which may not be the one that answers. */
-function membersOf({ converged, leader: address, members, self }: ClusterExplanation): MembersReport {
-  const leader = members.find(({ node, status }) => addressOf(node) === address && status !== "down")?.node ?? address;
-  const report = members.map((member) => ({
-    ...member,
-    address: addressOf(member.node),
-    isLeader: member.node === leader,
-    isSelf: member.node === self,
-  }));
-  return { self, ...(leader && { leader }), converged, members: report as MembersReport["members"] };
 }
 
 /** Notices pass by themselves, or are planned. */

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { count, indent } from "@rollcall/core/internal";
 import type { MembersReport, NodesReport } from "@rollcall/management";
-import { findAll, processText, spareNotes } from "@rollcall/management/internal";
+import { findAll, processText, spareNotes, withReports } from "@rollcall/management/internal";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { columns, systemOf, wrap } from "../terminal/text.js";
 import { EXIT_CODES, LiveFailure } from "./connection/live-failure.js";
@@ -19,14 +19,14 @@ export async function showMembers(session: LiveSession, values: OptionValues): P
   const view =
     wanted === undefined ? await fetchView(session) : await waitFor(session, wanted, performance.now() + timeoutMs);
   const { client, report } = view;
-  const { leftOut, nodes: reports } = await client.get<NodesReport>("nodes");
-  const findings = findAll({ cluster: report, reports, leftOut });
+  const seen = withReports(report, await client.get<NodesReport>("nodes"));
+  const findings = findAll(seen);
   const found = findings.filter(isProblem).map(({ what }) => what);
   // A deployment that waits for its members must not fail on other problems: it may be their repair.
   const hasFailed = wanted === undefined ? found.length > 0 : view.problems.length > 0;
   const problems = wanted === undefined ? found : [...view.problems, ...found];
   session.print({ ...report, members: serversOf(report), problems }, (shown) =>
-    membersText(shown, shown.problems, allClear(findings), spareNotes({ reports }), session),
+    membersText(shown, shown.problems, allClear(findings), spareNotes(seen), session),
   );
   return hasFailed ? EXIT_CODES.wrong : EXIT_CODES.fine;
 }

@@ -1,3 +1,4 @@
+import { clusterReportOf } from "../findings/seen-by.js";
 import { silentIdsOf } from "../findings/silence.js";
 import type { ManagementRequest } from "../http/exchange.js";
 import { pageAnswer } from "../http/page-answer.js";
@@ -60,9 +61,12 @@ const ROUTES: readonly Route[] = [
   {
     method: "GET",
     path: "/nodes",
-    answers: "what each member says of itself",
+    answers: "what each member says of itself; with ?keys=true, also the keys that stand out",
     access: "read",
-    run: async ({ nodes }) => ({ report: await nodes.all() }),
+    async run({ nodes }, { query }) {
+      const [report, keys] = await Promise.all([nodes.all(), query.get("keys") === "true" && nodes.keys()]);
+      return { report: keys === false ? report : { ...report, keys } };
+    },
   },
   {
     method: "GET",
@@ -89,8 +93,7 @@ const ROUTES: readonly Route[] = [
     answers: "the codes of what is wrong in the whole cluster, for Prometheus",
     access: "read",
     async run({ nodes, system }) {
-      const { leftOut, nodes: reports } = await nodes.all();
-      const registry = findingMetrics(system.cluster.self.system, { cluster: membersReport(system), reports, leftOut });
+      const registry = findingMetrics(system.cluster.self.system, clusterReportOf(await nodes.all()));
       return { headers: { "content-type": registry.contentType }, body: await registry.metrics() };
     },
   },

@@ -1,5 +1,6 @@
 import type { NodeReport, NodesReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
+import { clusterReportOf } from "../../src/findings/seen-by.js";
 import { ManagedCluster } from "../support/world.js";
 
 const byAddress = ({ nodes }: NodesReport, address: string): NodeReport =>
@@ -20,6 +21,16 @@ describe("GET /nodes", () => {
       expect(calls?.methods).toBeInstanceOf(Array);
       expect(error).toBeUndefined();
     }
+  });
+
+  it("has the keys on request, and its first report has the members that /members lists", async () => {
+    await using world = new ManagedCluster();
+    const [a, b, c] = await world.form(3);
+    world.manage([a, b, c]);
+    expect((await world.ask(b, "/nodes")).report.keys).toBeUndefined();
+    const { report } = await world.ask(b, "/nodes?keys=true");
+    expect(report.keys).toEqual((await world.ask(b, "/keys")).report);
+    expect(clusterReportOf(report).cluster).toEqual((await world.ask(b, "/members")).report);
   });
 
   it("has the delay of the event loop since the last report", async () => {

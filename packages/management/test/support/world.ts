@@ -2,6 +2,7 @@ import type { ClusterSystem } from "@rollcall/cluster";
 import { type ManagementHandler, type ManagementOptions, managementHandler } from "@rollcall/management";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { findAll } from "../../src/findings/find-all.js";
+import { clusterReportOf } from "../../src/findings/seen-by.js";
 import { ask, type Question, TOKEN } from "./ask.js";
 
 /** A simulated cluster whose nodes have a management. Requests to it take virtual time. */
@@ -27,8 +28,7 @@ export class ManagedCluster extends SimulatedCluster {
 
   /** What `rollcall explain` finds if it asks this node. */
   async findings(system: ClusterSystem) {
-    const { leftOut, nodes } = (await this.ask(system, "/nodes")).report;
-    return findAll({ cluster: (await this.ask(system, "/members")).report, reports: nodes, leftOut });
+    return findAll(clusterReportOf((await this.ask(system, "/nodes")).report));
   }
 
   /** Sends a request to the handler of a node. */
