@@ -106,10 +106,10 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
 
   it("says that its own node is away, and continues after the restart", async () => {
     await cluster.kill(1);
-    await shows("This node has not responded since", "away");
+    await shows("This page has had no response since", "away");
     await cluster.startNode(1);
     await shows(WELL);
-    await expect.poll(() => desktop.page.locator("#events").textContent()).toContain(`${nodeAt(1)} has restarted`);
+    await expect.poll(() => desktop.page.locator("#events").textContent()).toContain(`${nodeAt(1)} is down`);
   });
 
   it("asks for the token, also after a wrong one", async () => {

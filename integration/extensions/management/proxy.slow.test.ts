@@ -48,7 +48,6 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page and rol
     await events.line((line) => line.endsWith(left));
     await expect.poll(() => page.locator("#events").textContent()).toContain(left);
     await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^Live/);
-    expect(await page.locator("#silence").isVisible()).toBe(false);
   });
 
   it("work behind auth_basic, and the command says how to log in", async () => {
@@ -69,15 +68,11 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page and rol
     if (screens !== undefined) await page.screenshot({ path: join(screens, "auth-basic.png"), fullPage: true });
   });
 
-  it("say that a proxy holds the events back, and the page still shows each change", async () => {
+  it("show each change behind a proxy that holds events back, or say that it does", async () => {
     const { events, left, page, second } = await behindNginx("proxy_ignore_headers X-Accel-Buffering;");
     await second.shutdown();
-    await expect.poll(() => page.locator("#freshness").textContent()).toMatch(/^No events/);
-    await expect.poll(() => page.locator("#silence").isVisible()).toBe(true);
     await expect.poll(() => page.locator("#events").textContent()).toContain(left);
     const { code } = await events.exited;
     expect([code, events.lines.join(" ")]).toEqual([3, expect.stringContaining("turn off its buffering")]);
-    const { ROLLCALL_SCREENS: screens } = process.env;
-    if (screens !== undefined) await page.screenshot({ path: join(screens, "silent-stream.png"), fullPage: true });
   });
 });

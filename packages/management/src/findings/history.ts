@@ -28,7 +28,12 @@ export function historyOf({ reports }: ClusterReport): readonly PastChange[] {
       (best, report) => ((best?.uptimeMs ?? -1) >= (report.uptimeMs ?? 0) ? best : report),
       undefined,
     );
-  return changesOf(oldest).map(({ agoMs, ...change }) => ({ at: (oldest?.at ?? 0) - agoMs, ...change }));
+  return pastOf(oldest);
+}
+
+/** What one node has seen, newest first. */
+export function pastOf(report: NodeReport | undefined): PastChange[] {
+  return changesOf(report).map(({ agoMs, ...change }) => ({ at: (report?.at ?? 0) - agoMs, ...change }));
 }
 
 /** Why a node is down or unreachable, by the best evidence of all members. Undefined if no member has seen that. */

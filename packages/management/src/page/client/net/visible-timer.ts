@@ -1,5 +1,7 @@
 /** A task may take at most this share of the time, because it costs the members something, too. */
 const SHARE = 0.2;
+/** A task that has waited for a silent member has cost little, and the reader needs the next result most then. */
+const LONGEST_PAUSE_MS = 5_000;
 
 /** Runs a task again and again, but only while the page is visible and not paused. */
 export class VisibleTimer {
@@ -7,17 +9,12 @@ export class VisibleTimer {
   readonly #intervalMs: number;
   #timer: number | undefined;
   #isBusy = false;
-  #isDue = false;
   #isPaused = false;
 
   constructor(task: () => Promise<void>, intervalMs: number) {
     this.#task = task;
     this.#intervalMs = intervalMs;
-    document.addEventListener("visibilitychange", () => this.runWithin(0));
-  }
-
-  get isActive(): boolean {
-    return !document.hidden && !this.#isPaused;
+    document.addEventListener("visibilitychange", () => this.runNow());
   }
 
   get isPaused(): boolean {
@@ -26,24 +23,28 @@ export class VisibleTimer {
 
   set isPaused(isPaused: boolean) {
     this.#isPaused = isPaused;
-    this.runWithin(0);
+    this.runNow();
   }
 
-  /** Runs the task after this time instead of the next regular one. If it runs now, it runs once more. */
-  runWithin(ms: number): void {
+  /** Runs the task without waiting for its regular time, unless it runs already. */
+  runNow(): void {
+    this.#runIn(0);
+  }
+
+  #runIn(ms: number): void {
     clearTimeout(this.#timer);
-    if (!this.isActive) return;
-    if (this.#isBusy) this.#isDue = true;
-    else this.#timer = setTimeout(() => void this.#run(), ms);
+    if (!document.hidden && !this.#isPaused && !this.#isBusy) this.#timer = setTimeout(() => void this.#run(), ms);
   }
 
   async #run(): Promise<void> {
     this.#isBusy = true;
-    this.#isDue = false;
     const startedAt = performance.now();
-    await this.#task();
-    const tookMs = performance.now() - startedAt;
-    this.#isBusy = false;
-    this.runWithin(this.#isDue ? tookMs : Math.max(this.#intervalMs, tookMs / SHARE));
+    try {
+      await this.#task();
+    } finally {
+      const tookMs = performance.now() - startedAt;
+      this.#isBusy = false;
+      this.#runIn(Math.max(this.#intervalMs, Math.min(tookMs / SHARE, LONGEST_PAUSE_MS)));
+    }
   }
 }

@@ -2,8 +2,9 @@ import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "../../../findings/cluster-report.js";
 import { findAll } from "../../../findings/find-all.js";
 import { reachabilityMatrix } from "../../../findings/reachability.js";
-import { clockTime, duration } from "../../../findings/text.js";
+import { clockTime, enumerate } from "../../../findings/text.js";
 import type { KeysReport } from "../../../reports.js";
+import type { Picture } from "../net/look.js";
 import { callsView } from "./calls.js";
 import { byId, type Child, element, update } from "./dom.js";
 import type { EventLog, LogEntry } from "./event-log.js";
@@ -15,37 +16,37 @@ import { ownedView } from "./owned.js";
 import { verdictView } from "./verdict.js";
 import { workView } from "./work.js";
 
-/** Why the node that serves the page does not answer. */
+/** Why the page gets no reports. */
 export interface Failure {
   readonly reason: string;
   readonly since: number;
 }
 
 export interface Shown {
-  readonly clusterReport: ClusterReport | undefined;
-  readonly keys: KeysReport | undefined;
+  /** The latest one. It is old if there is a failure. */
+  readonly picture: Picture | undefined;
   readonly failure: Failure | undefined;
   readonly log: EventLog;
-  /** When the report came. */
-  readonly answeredAt: number | undefined;
 }
 
-/** Shows everything that is known. */
-export function showPicture({ clusterReport, keys, failure, log, answeredAt }: Shown): void {
-  const lost = failure === undefined ? [] : [noAnswer(failure, clusterReport, answeredAt)];
-  const findings = [...lost, ...(clusterReport === undefined ? [] : findAll(clusterReport))];
+/** Shows everything that is known. @returns the headline */
+export function showPicture({ picture, failure, log }: Shown): string {
+  const { clusterReport, keys } = picture ?? {};
+  // Old findings would read as present ones.
+  const findings = failure ? [noResponse(failure, clusterReport)] : clusterReport ? findAll(clusterReport) : [];
   const [first] = findings;
   const headline = first === undefined || first.severity === "notice" ? "The cluster is well." : first.what;
-  const system = clusterReport?.cluster.self.split("@")[0] ?? "Rollcall";
-  document.title = `${headline.replace(/\.$/, "")} – ${system}`;
   const announcement = byId("announcement");
   // Screen readers read each change aloud.
   if (announcement.textContent !== headline) announcement.textContent = headline;
   update(byId("verdict"), ...verdictView(clusterReport, findings, log.entries[0]?.at));
-  if (clusterReport === undefined) return;
+  if (clusterReport !== undefined) showDetails(clusterReport, keys, log);
+  return headline;
+}
 
+function showDetails(clusterReport: ClusterReport, keys: KeysReport | undefined, log: EventLog): void {
   byId("details").hidden = false;
-  byId("system").textContent = system;
+  byId("system").textContent = clusterReport.cluster.self.split("@")[0] ?? "";
   byId("source").textContent = addressOf(clusterReport.cluster.self);
   const matrix = reachabilityMatrix(clusterReport);
   update(byId("members"), ...membersView(clusterReport, matrix, log.leaderSince(clusterReport.cluster.leader)));
@@ -61,39 +62,21 @@ export function showPicture({ clusterReport, keys, failure, log, answeredAt }: S
   update(byId("events"), ...eventsView(log.entries));
 }
 
-function noAnswer(
-  { reason, since }: Failure,
-  clusterReport: ClusterReport | undefined,
-  answeredAt: number | undefined,
-): Finding {
-  const others = (clusterReport?.cluster.members ?? []).filter(({ isSelf }) => !isSelf).map(({ address }) => address);
+/** The page cannot tell whether the node, a proxy or the network is at fault, unless the browser says so. */
+function noResponse({ reason, since }: Failure, clusterReport: ClusterReport | undefined): Finding {
+  const code = "MANAGEMENT_UNREACHABLE";
+  if (!navigator.onLine) {
+    const what = "This browser is offline, so the state of the cluster is unknown.";
+    return { code, severity: "warning", what, todo: "Check the network of this computer. The page tries again." };
+  }
+  const members = clusterReport?.cluster.members.map(({ address }) => address);
   return {
-    code: "MANAGEMENT_UNREACHABLE",
+    code,
     severity: "critical",
-    what: `This node has not responded since ${clockTime(since)}: ${reason}.`,
-    todo: `The page tries again. If it lasts, check the process of this node, and open the page of another one.`,
-    more:
-      answeredAt === undefined
-        ? undefined
-        : `Below is the state of ${clockTime(answeredAt)}. Other members: ${others.join(", ") || "none"}.`,
+    what: `This page has had no response since ${clockTime(since)}: ${reason}.`,
+    todo: "The page tries again. If it lasts, check the node that serves it and the way there, or open the page of another node.",
+    more: members && `The members were ${enumerate(members)}.`,
   };
-}
-
-export interface Freshness {
-  readonly answeredAt: number | undefined;
-  readonly failure: Failure | undefined;
-  readonly isPaused: boolean;
-  /** Whether the stream of events carries nothing. */
-  readonly isSilent: boolean;
-}
-
-/** Says how old the shown state is. Runs every second. */
-export function showFreshness({ answeredAt, failure, isPaused, isSilent }: Freshness): void {
-  if (answeredAt === undefined) return;
-  const state = isPaused ? "Paused" : failure !== undefined ? "No response" : isSilent ? "No events" : "Live";
-  const text = `${state}, updated ${duration(Date.now() - answeredAt)} ago`;
-  const target = byId("freshness");
-  if (target.textContent !== text) target.textContent = text;
 }
 
 function eventsView(entries: readonly LogEntry[]): Child[] {
@@ -102,8 +85,8 @@ function eventsView(entries: readonly LogEntry[]): Child[] {
     element(
       "ol",
       { class: "log", tabindex: 0, "aria-label": "Events, newest first" },
-      ...entries.map(({ number, at, text, isBad }) =>
-        element("li", { "data-key": number }, timeElement(at), element("span", { class: isBad && "bad" }, text)),
+      ...entries.map(({ key, at, text, isBad }) =>
+        element("li", { "data-key": key }, timeElement(at), element("span", { class: isBad && "bad" }, text)),
       ),
     ),
   ];
