@@ -2,12 +2,12 @@ import type { ClusterExplanation } from "@rollcall/cluster";
 import { addressOf, count, indent } from "@rollcall/core/internal";
 import type { NodesReport } from "@rollcall/management";
 import {
-  clusterReportOf,
   codesOf,
   describeProtection,
   type Finding,
   findAll,
   membersOf,
+  withReports,
 } from "@rollcall/management/internal";
 import type { OptionValues } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
@@ -20,8 +20,10 @@ export async function explain(session: LiveSession, { all, node }: OptionValues)
   const client = await session.connect();
   const route = node === undefined ? "explain" : `explain?node=${encodeURIComponent(String(node))}`;
   const explanation = await client.get<ClusterExplanation>(route);
-  const seen = clusterReportOf(await client.get<NodesReport>("nodes"));
-  const findings = findAll(node === undefined ? seen : { ...seen, cluster: membersOf(explanation) });
+  const cluster = membersOf(explanation);
+  const seen = withReports(cluster, await client.get<NodesReport>("nodes"));
+  // A node that was named is not the one that responds.
+  const findings = findAll(node === undefined ? seen : { ...seen, cluster });
   const { columns, paint } = session;
   session.print({ findings, protection: describeProtection(seen), explanation }, (shown) => {
     const protection = shown.protection.flatMap((sentence) => wrap(sentence, columns)).join("\n");

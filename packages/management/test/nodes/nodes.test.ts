@@ -1,6 +1,6 @@
 import type { NodeReport, NodesReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
-import { clusterReportOf } from "../../src/findings/seen-by.js";
+import { clusterReportOf, withReports } from "../../src/findings/seen-by.js";
 import { ManagedCluster } from "../support/world.js";
 
 const byAddress = ({ nodes }: NodesReport, address: string): NodeReport =>
@@ -31,6 +31,14 @@ describe("GET /nodes", () => {
     const { report } = await world.ask(b, "/nodes?keys=true");
     expect(report.keys).toEqual((await world.ask(b, "/keys")).report);
     expect(clusterReportOf(report).cluster).toEqual((await world.ask(b, "/members")).report);
+  });
+
+  it("replaces the members that another node has listed, as behind a load balancer", async () => {
+    await using world = new ManagedCluster();
+    const [a, b, c] = await world.form(3);
+    world.manage([a, b, c]);
+    const { cluster } = withReports((await world.ask(a, "/members")).report, (await world.ask(b, "/nodes")).report);
+    expect(cluster.self).toBe(String(b.cluster.self));
   });
 
   it("has the delay of the event loop since the last report", async () => {
