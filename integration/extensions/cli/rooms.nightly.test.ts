@@ -1,57 +1,12 @@
-import { mkdirSync, readdirSync } from "node:fs";
-import { join } from "node:path";
-import type { Page } from "playwright-core";
+import { readdirSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
-import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 import { pauseProcess } from "../../harness/processes/pause.ts";
 import { accessibilityProblems, Browser, type Chromium, findChromium } from "../management/page/support/browser.ts";
 import { DemoRun } from "./support/demo-run.ts";
+import { command, end, homeOf, pidOf, say, servedBy, takePictures, written } from "./support/rooms.ts";
 
 const chromium = await findServer("chromium", findChromium);
-const command = [process.execPath, join(REPOSITORY, "packages/cli/dist/bin.js"), "demo", "rooms", "--json"];
-
-/** Set this variable to a folder to get pictures of the page. */
-const { ROLLCALL_SCREENS: screens } = process.env;
-
-async function say(page: Page, text: string): Promise<void> {
-  await page.getByLabel("Message", { exact: true }).fill(text);
-  await page.keyboard.press("Enter");
-}
-
-/** The name of the process that serves a page. */
-const servedBy = (page: Page) => page.locator("#connection .badge").textContent();
-
-/** What visitors wrote, without the messages of the demo. */
-async function written(page: Page): Promise<string[]> {
-  const lines = await page.locator("#messages li:not(.waiting)").allTextContents();
-  return lines.filter((line) => !line.startsWith("demo"));
-}
-
-async function takePictures(page: Page, name: string): Promise<void> {
-  if (screens === undefined) return;
-  mkdirSync(screens, { recursive: true });
-  for (const [width, height, suffix] of [[1280, 800, ""] as const, [360, 740, "-phone"] as const]) {
-    await page.setViewportSize({ width, height });
-    for (const colorScheme of ["light", "dark"] as const) {
-      await page.emulateMedia({ colorScheme });
-      await page.screenshot({ path: join(screens, `${name}${suffix}-${colorScheme}.png`) });
-    }
-  }
-}
-
-const pidOf = (demo: DemoRun, name: string) =>
-  Number(demo.events.findLast(({ event, node }) => event === "listening" && node === name)?.pid);
-
-/** The name of the process in which the open room of a page lives. */
-const homeOf = async (page: Page) => String(await page.locator("#home .badge").textContent());
-
-/** Ends a process of the chat. @returns a function that waits until another one has taken its place */
-function end(demo: DemoRun, name: string, signal: "SIGTERM" | "SIGKILL"): () => Promise<unknown> {
-  process.kill(pidOf(demo, name), signal);
-  const since = demo.events.at(-1)?.at ?? 0;
-  return () => demo.until(({ at, event, node }) => event === "ready" && node === name && at > since);
-}
 
 it("the processes of rollcall demo rooms are restarted and killed in turn, and the rooms keep their messages", async () => {
   await using demo = new DemoRun(["--pause", "3"], { command });
@@ -73,7 +28,7 @@ it("a killed process of rollcall demo rooms loses no confirmed message, and Ctrl
   for (const id of ids) {
     const body = JSON.stringify({ room: "lobby", message: { id, author: "Ada", text: "Hello" } });
     const request = { method: "POST", headers: { "content-type": "application/json" }, body };
-    await expect.poll(async () => (await fetch(`${url}say`, request)).status).toBe(204);
+    await expect.poll(async () => (await fetch(`${url}say`, request)).status).toBe(200);
   }
   const home = demo.events.findLast(({ event, room }) => event === "opened" && room === "lobby");
   end(demo, String(home?.node), "SIGKILL");

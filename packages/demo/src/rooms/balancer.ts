@@ -4,8 +4,8 @@ import type { AddressInfo } from "node:net";
 
 /** A small load balancer: one address for browsers, whichever processes run. */
 export class Balancer implements AsyncDisposable {
-  /** The ports of the processes that take requests, each with the number of its open ones. */
-  readonly #open = new Map<number, number>();
+  /** The ports of the processes that take requests, by name. The first one gets the next new page. */
+  readonly #ports = new Map<string, number>();
   readonly #server: Server;
 
   private constructor() {
@@ -22,12 +22,12 @@ export class Balancer implements AsyncDisposable {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/`;
   }
 
-  add(port: number): void {
-    this.#open.set(port, 0);
+  add(name: string, port: number): void {
+    this.#ports.set(name, port);
   }
 
-  remove(port: number): void {
-    this.#open.delete(port);
+  remove(name: string): void {
+    this.#ports.delete(name);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -36,19 +36,14 @@ export class Balancer implements AsyncDisposable {
     await closed;
   }
 
-  /** Events of a page stay open, so two pages get two processes. */
   #forward(request: IncomingMessage, response: ServerResponse): void {
-    const [port] = [...this.#open].reduce<readonly [number, number]>(
-      (least, each) => (each[1] < least[1] ? each : least),
-      [0, Number.POSITIVE_INFINITY],
-    );
+    const port = this.#choose(request.headers["x-process"]?.toString());
     // Browsers try again after a lost connection.
     const fail = () => response.destroy();
-    if (port === 0) {
+    if (port === undefined) {
       fail();
       return;
     }
-    this.#count(port, 1);
     const { headers, method, url } = request;
     const forwarded = requestTo({ host: "127.0.0.1", port, method, path: url, headers, agent: false }, (answer) => {
       response.writeHead(answer.statusCode ?? 502, answer.headers);
@@ -57,14 +52,20 @@ export class Balancer implements AsyncDisposable {
     });
     forwarded.on("error", fail);
     request.pipe(forwarded);
-    response.on("close", () => {
-      this.#count(port, -1);
-      forwarded.destroy();
-    });
+    response.on("close", () => forwarded.destroy());
   }
 
-  #count(port: number, by: number): void {
-    const open = this.#open.get(port);
-    if (open !== undefined) this.#open.set(port, open + by);
+  /**
+   * A page names its process in each request, and keeps it for as long as the process runs. Pages that need a process
+   * get them in turn, so two pages get two processes. Other requests name no process, and take no turn.
+   */
+  #choose(wanted: string | undefined): number | undefined {
+    const [first] = this.#ports;
+    if (first === undefined || wanted === undefined) return first?.[1];
+    if (this.#ports.has(wanted)) return this.#ports.get(wanted);
+    const [name, port] = first;
+    this.remove(name);
+    this.add(name, port);
+    return port;
   }
 }

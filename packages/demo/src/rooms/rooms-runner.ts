@@ -36,8 +36,7 @@ type ChatProcess = ForkedProcess<RoomsOrder, Report>;
 export class RoomsRunner {
   readonly #context: RoomsRunnerContext;
   readonly #running = new Map<Name, ChatProcess>();
-  /** The ports of those that are up. */
-  readonly #ports = new Map<Name, number>();
+  readonly #up = new Set<Name>();
   readonly #wait = new ConditionWait();
   #isEnding = false;
   #problem: string | undefined;
@@ -50,8 +49,8 @@ export class RoomsRunner {
   async run(): Promise<void> {
     const { balancer, clock, emit, pauseMs, signal, stepTimeoutMs } = this.#context;
     const allUp = async () => {
-      await this.#until(() => this.#ports.size === NAMES.length, stepTimeoutMs);
-      const missing = NAMES.filter((name) => !this.#ports.has(name));
+      await this.#until(() => this.#up.size === NAMES.length, stepTimeoutMs);
+      const missing = NAMES.filter((name) => !this.#up.has(name));
       if (missing.length === 0 || signal.aborted) return;
       throw new Error(`${missing.join(" and ")} did not become up within ${stepTimeoutMs / 1000} seconds`);
     };
@@ -105,9 +104,9 @@ export class RoomsRunner {
         if (report.event === "failed") this.#problem = report.message;
         if (report.event !== "ready") return;
         wasUp = true;
-        this.#ports.set(name, report.port);
-        balancer.add(report.port);
-        if (this.#ports.size === NAMES.length) for (const each of this.#running.values()) each.order({ kind: "open" });
+        this.#up.add(name);
+        balancer.add(name, report.port);
+        if (this.#up.size === NAMES.length) for (const each of this.#running.values()) each.order({ kind: "open" });
         this.#wait.check();
       },
       exited: (code, signal) => {
@@ -135,8 +134,8 @@ export class RoomsRunner {
   }
 
   #closeDoor(name: Name): void {
-    this.#context.balancer.remove(this.#ports.get(name) ?? 0);
-    this.#ports.delete(name);
+    this.#context.balancer.remove(name);
+    this.#up.delete(name);
   }
 
   /** Also resolves after the time limit, and when the signal aborts. @throws Error if a process could not start */

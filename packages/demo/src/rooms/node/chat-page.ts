@@ -47,6 +47,7 @@ main > div { display: flex; align-items: baseline; gap: 12px; }
 main h2 { font-size: 17px; }
 #messages { border: 1px solid var(--line); border-radius: 8px; flex: 1; overflow-y: auto; padding: 10px; }
 #messages .waiting { color: var(--quiet); font-style: italic; }
+#messages .refused { color: light-dark(#b3261e, #ffb4ab); }
 form { display: flex; gap: 8px; }
 input, button {
   background: var(--back); border: 1px solid var(--quiet); border-radius: 6px; color: inherit; font: inherit;
@@ -55,6 +56,7 @@ input, button {
 #author { width: 110px; }
 #draft { flex: 1; }
 button { background: var(--accent); border-color: var(--accent); color: var(--back); font-weight: 600; }
+button:disabled { opacity: 0.5; }
 @media (max-width: 480px) {
   #processes { font-size: 14px; gap: 6px; }
   #processes section { padding: 6px; }
@@ -91,7 +93,7 @@ export function chatPage(code = script()): ChatPage {
 <form id="form">
 <input id="author" aria-label="Your name" maxlength="30" autocomplete="off">
 <input id="draft" aria-label="Message" placeholder="Message" maxlength="500" autocomplete="off" autofocus>
-<button>Send</button>
+<button id="send">Send</button>
 </form>
 </main>
 <script type="module">${code}</script>

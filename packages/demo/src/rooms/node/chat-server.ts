@@ -2,8 +2,9 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
+import { isActorError, withOptions } from "@rollcall/cluster/actors";
 import type { EntityRefs } from "@rollcall/entities";
-import { type ChatMessage, ROOMS } from "../page/chat-state.js";
+import { type ChatMessage, type ChatState, ROOMS } from "../page/chat-state.js";
 import { chatPage } from "./chat-page.js";
 import type { Room } from "./room.js";
 import { RoomViews } from "./room-views.js";
@@ -13,13 +14,12 @@ const MAX_BODY = 8_000;
 /** Names under which browsers of this machine ask. Others belong to web sites that lead their visitors here. */
 const LOCAL = /^(127\.0\.0\.1|localhost)(:\d+)?$/;
 
-/** What one process of the chat serves to browsers: the page, its events, and new messages. */
+/** What one process of the chat serves to browsers: the page, the state of the rooms, and new messages. */
 export class ChatServer implements AsyncDisposable {
-  readonly views = new RoomViews((state) => this.#tellAll("room", state));
+  readonly views = new RoomViews();
   readonly #rooms: EntityRefs<Room>;
-  readonly #visit: unknown;
+  readonly #visit: Omit<ChatState, "rooms">;
   readonly #page = chatPage();
-  readonly #streams = new Set<ServerResponse>();
   readonly #server: Server;
 
   private constructor(process: string, processes: readonly string[], rooms: EntityRefs<Room>) {
@@ -40,52 +40,47 @@ export class ChatServer implements AsyncDisposable {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Ends the events, so that the pages connect to another process, and answers the last requests. */
+  /** Responds to the last requests. */
   async [Symbol.asyncDispose](): Promise<void> {
-    const closed = new Promise((resolve) => this.#server.close(resolve));
-    for (const stream of this.#streams) stream.end();
-    await closed;
+    await new Promise((resolve) => this.#server.close(resolve));
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { headers, method, url } = request;
-    if (!LOCAL.test(headers.host ?? "")) response.writeHead(403).end();
-    else if (method === "GET" && url === "/events") this.#stream(response);
-    else if (method === "GET" && url === "/") {
-      const { html, policy } = this.#page;
-      const type = { "content-type": "text/html; charset=utf-8", "content-security-policy": policy };
-      response.writeHead(200, { ...type, "cache-control": "no-store" }).end(html);
-    } else if (method === "POST" && url === "/say") response.writeHead(await this.#say(request)).end();
-    else response.writeHead(404).end();
+    const { headers, method, url = "" } = request;
+    const route = `${method} ${url.split("?", 1)[0]}`;
+    const send = (status: number, type: string, body: string) => {
+      const content = { "content-type": `${type}; charset=utf-8`, "content-security-policy": this.#page.policy };
+      response.writeHead(status, { ...content, "cache-control": "no-store" }).end(body);
+    };
+    if (!LOCAL.test(headers.host ?? ""))
+      send(403, "text/plain", "The chat is at the address that the demo has printed.");
+    else if (route === "GET /") send(200, "text/html", this.#page.html);
+    else if (route === "GET /state") {
+      const state: ChatState = { ...this.#visit, rooms: this.views.states };
+      send(200, "application/json", JSON.stringify(state));
+    } else if (route === "POST /say") {
+      const { status, total } = await this.#say(request);
+      send(status, "text/plain", String(total ?? ""));
+    } else send(404, "text/plain", `There is no such page. The chat is at http://${headers.host}/`);
   }
 
-  #stream(response: ServerResponse): void {
-    response.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
-    this.#streams.add(response);
-    response.on("close", () => this.#streams.delete(response));
-    tell(response, "visit", this.#visit);
-    for (const state of this.views.states) tell(response, "room", state);
-  }
-
-  /** @returns the status of the answer */
-  async #say(request: IncomingMessage): Promise<number> {
+  /** @returns the status of the response, and the room's `total` with the message if the room has stored it */
+  async #say(request: IncomingMessage): Promise<{ status: number; total?: number }> {
     // Pages of other origins cannot send this type without permission.
-    if (request.headers["content-type"] !== "application/json") return 415;
-    if (!(Number(request.headers["content-length"]) <= MAX_BODY)) return 413;
+    if (request.headers["content-type"] !== "application/json") return { status: 415 };
+    if (!(Number(request.headers["content-length"]) <= MAX_BODY)) return { status: 413 };
     const { message, room } = Object(await json(request).catch(() => undefined)) as Record<string, unknown>;
-    if (!ROOMS.includes(room as string) || !isMessage(message)) return 400;
+    if (!ROOMS.includes(room as string) || !isMessage(message)) return { status: 400 };
     const { author, id, text } = message;
-    await this.#rooms.get(room as string).say({ author, id, text });
-    return 204;
+    try {
+      // The page repeats a message if it does not know whether it arrived.
+      const target = withOptions(this.#rooms.get(room as string), { idempotencyKey: id });
+      return { status: 200, total: await target.say({ author, id, text }) };
+    } catch (error) {
+      const isReusedId = isActorError(error) && error.code === "INVALID_ARGUMENTS";
+      return { status: isReusedId ? 422 : 503 };
+    }
   }
-
-  #tellAll(event: string, data: unknown): void {
-    for (const stream of this.#streams) tell(stream, event, data);
-  }
-}
-
-function tell(stream: ServerResponse, event: string, data: unknown): void {
-  stream.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
 }
 
 function isMessage(value: unknown): value is ChatMessage {

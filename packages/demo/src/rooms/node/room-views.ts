@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterSystem } from "@rollcall/cluster";
 import type { EntityRefs } from "@rollcall/entities";
-import type { RoomState } from "../page/chat-state.js";
+import { ROOMS, type RoomState } from "../page/chat-state.js";
 import { Follower, type Room } from "./room.js";
 
 /** How often each room is asked, in milliseconds. A room that was in a process that crashed has lost its followers. */
@@ -12,18 +12,13 @@ const MOVING_MS = 150;
 /** The rooms as this process shows them to its visitors, wherever they live. */
 export class RoomViews {
   readonly #states = new Map<string, RoomState>();
-  readonly #onChange: (state: RoomState) => void;
-
-  constructor(onChange: (state: RoomState) => void) {
-    this.#onChange = onChange;
-  }
 
   get states(): RoomState[] {
-    return [...this.#states.values()];
+    return ROOMS.map((room) => this.#stateOf(room));
   }
 
-  /** Follows rooms until the signal aborts. */
-  follow(system: ClusterSystem, rooms: EntityRefs<Room>, names: readonly string[], signal: AbortSignal): void {
+  /** Follows the rooms until the signal aborts. */
+  follow(system: ClusterSystem, rooms: EntityRefs<Room>, signal: AbortSignal): void {
     const follower = system.spawn(Follower, (state) => this.#show(state));
     const followOne = async (room: string) => {
       while (!signal.aborted) {
@@ -38,7 +33,7 @@ export class RoomViews {
         await sleep(FOLLOW_MS, undefined, { signal }).catch(() => {});
       }
     };
-    for (const room of names) void followOne(room);
+    for (const room of ROOMS) void followOne(room);
   }
 
   #stateOf(room: string): RoomState {
@@ -46,12 +41,7 @@ export class RoomViews {
   }
 
   #show(state: RoomState): void {
-    const known = this.#states.get(state.room);
-    if (known !== undefined) {
-      // An answer can arrive after a later message.
-      if (state.total < known.total || (state.total === known.total && state.home === known.home)) return;
-    }
-    this.#states.set(state.room, state);
-    this.#onChange(state);
+    // A response can arrive after a later message.
+    if (state.total >= this.#stateOf(state.room).total) this.#states.set(state.room, state);
   }
 }

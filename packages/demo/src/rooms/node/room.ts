@@ -41,16 +41,19 @@ export class Room extends DistributedActor.with("say", "follow") implements Enti
     this.#home = home;
   }
 
-  /** The response and the calls to the followers wait until the message is on the disk. */
-  say(message: ChatMessage): void {
+  /**
+   * The response and the calls to the followers wait until the message is on the disk.
+   *
+   * @returns the number of messages that the room has ever received
+   */
+  say(message: ChatMessage): number {
     const { messages, total } = this.#state;
-    // The page repeats a message if it does not know whether it arrived.
-    if (messages.some(({ id }) => id === message.id)) return;
     const history: History = { messages: [...messages, message].slice(-SHOWN), total: total + 1 };
     this.context.storage.set("history", history);
     for (const [id, follower] of this.#followers) {
       follower.show(this.#state).catch(() => this.#followers.delete(id));
     }
+    return history.total;
   }
 
   follow(follower: ActorRef<Follower>): RoomState {

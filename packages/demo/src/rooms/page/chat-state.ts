@@ -16,5 +16,13 @@ export interface RoomState {
   readonly messages: readonly ChatMessage[];
 }
 
+/** What a process responds to a page that asks for the state. */
+export interface ChatState {
+  /** The name of the process that responds. */
+  readonly process: string;
+  readonly processes: readonly string[];
+  readonly rooms: readonly RoomState[];
+}
+
 /** The rooms of the chat. */
 export const ROOMS: readonly string[] = ["lobby", "books", "games", "garden", "kitchen", "music"];

@@ -1,32 +1,40 @@
 /** The script of the chat's page. It is served as it was compiled, so it can only import types. */
-import type { ChatMessage, RoomState } from "./chat-state.js";
+import type { ChatMessage, ChatState, RoomState } from "./chat-state.js";
 
-/** Pause before the page connects again, or sends a message again, in milliseconds. */
-const RETRY_MS = 300;
+/** Pause before the page asks for the state again, or sends a message again, in milliseconds. */
+const PAUSE_MS = 200;
+/** How long the page waits for a response, in milliseconds. */
+const TIMEOUT_MS = 3_000;
 
-interface Visit {
-  /** The process that serves this page. */
-  readonly process: string;
-  readonly processes: readonly string[];
+/** A message of this page that its room has not shown yet. */
+interface OwnMessage {
+  readonly room: string;
+  readonly message: ChatMessage;
+  /** Set when the room has stored the message: the room's `total` with it. */
+  total?: number;
+  /** Set when the message was refused: the status of that response. */
+  refusal?: number;
 }
 
 const states = new Map<string, RoomState>();
 /** Where each room was last. */
 const homes = new Map<string, string>();
-/** Messages of this page that no room has shown yet. */
-const unconfirmed = new Map<string, { readonly room: string; readonly message: ChatMessage }>();
-let visit: Visit | undefined;
-let isConnected = false;
-let current = decodeURIComponent(location.hash.slice(1)) || "lobby";
+let outbox = recall<OwnMessage[]>("outbox") ?? [];
+let isSending = false;
+let processes: readonly string[] = [];
+/** The process that serves this page. Undefined without a connection. */
+let servedBy: string | undefined;
 
 const author = byId<HTMLInputElement>("author");
 const draft = byId<HTMLInputElement>("draft");
 const log = byId("messages");
-author.value = sessionStorage.getItem("author") ?? `guest ${Math.floor(Math.random() * 900 + 100)}`;
-author.addEventListener("change", () => sessionStorage.setItem("author", author.value));
-addEventListener("hashchange", () => {
-  current = decodeURIComponent(location.hash.slice(1)) || "lobby";
-  show();
+author.value = recall<string>("author") ?? `guest ${Math.floor(Math.random() * 900 + 100)}`;
+author.addEventListener("input", () => remember("author", author.value));
+addEventListener("hashchange", showEnd);
+addEventListener("resize", () => log.scrollTo(0, log.scrollHeight));
+// The outbox survives a reload, but not the end of its tab.
+addEventListener("beforeunload", (event) => {
+  if (nextToSend() !== undefined) event.preventDefault();
 });
 byId("form").addEventListener("submit", (event) => {
   event.preventDefault();
@@ -34,49 +42,126 @@ byId("form").addEventListener("submit", (event) => {
   if (text === "") return;
   draft.value = "";
   const message = { id: crypto.randomUUID(), author: author.value.trim() || "guest", text };
-  unconfirmed.set(message.id, { room: current, message });
-  show();
-  void send(current, message);
+  outbox.push({ room: currentRoom(), message });
+  remember("outbox", outbox);
+  showEnd();
+  void sendAll();
 });
-connect();
+void poll();
+void sendAll();
 
-function connect(): void {
-  const events = new EventSource("events");
-  events.addEventListener("visit", ({ data }) => {
-    visit = JSON.parse(data) as Visit;
-    isConnected = true;
-    show();
-  });
-  events.addEventListener("room", ({ data }) => {
-    const state = JSON.parse(data) as RoomState;
-    states.set(state.room, state);
-    if (state.home !== undefined) homes.set(state.room, state.home);
-    for (const { id } of state.messages) unconfirmed.delete(id);
-    show();
-  });
-  // Whichever process answers next has all rooms, too.
-  events.addEventListener("error", () => {
-    events.close();
-    isConnected = false;
-    show();
-    setTimeout(connect, RETRY_MS);
-  });
+function currentRoom(): string {
+  return location.hash.slice(1).toLowerCase() || "lobby";
 }
 
-/** Sends a message until a process accepts it. The room ignores it if it has it already. */
-async function send(room: string, message: ChatMessage): Promise<void> {
-  const headers = { "content-type": "application/json" };
-  const request = { method: "POST", headers, body: JSON.stringify({ room, message }) };
-  const isDone = await fetch("say", request).then(
-    ({ status }) => status < 500,
-    () => false,
-  );
-  if (!isDone) setTimeout(() => void send(room, message), RETRY_MS);
+/** The page polls, because a browser opens only six connections to a server, and a stream would hold one for each tab. */
+async function poll(): Promise<never> {
+  let shown: string | undefined;
+  for (;;) {
+    const { body, status } = await request("state");
+    const latest = status === 200 ? body : "";
+    // Drawing the page again ends a selection of text.
+    if (latest !== shown) {
+      if (latest === "") servedBy = undefined;
+      else learn(JSON.parse(latest) as ChatState);
+      show();
+    }
+    shown = latest;
+    await pause();
+  }
+}
+
+function learn(chat: ChatState): void {
+  servedBy = chat.process;
+  processes = chat.processes;
+  for (const state of chat.rooms) {
+    // A process that has just started can know less than the page.
+    if (state.total >= (states.get(state.room)?.total ?? 0)) states.set(state.room, state);
+    if (state.home !== undefined) homes.set(state.room, state.home);
+  }
+}
+
+function nextToSend(): OwnMessage | undefined {
+  return outbox.find(({ refusal, total }) => total === undefined && refusal === undefined);
+}
+
+/** Sends one message at a time, which keeps them in order. A room stores a repeated message only once. */
+async function sendAll(): Promise<void> {
+  if (isSending) return;
+  isSending = true;
+  for (let own = nextToSend(); own !== undefined; own = nextToSend()) {
+    const { body, status } = await request("say", { room: own.room, message: own.message });
+    if (status === undefined || status >= 500) {
+      await pause();
+      continue;
+    }
+    if (status === 200) own.total = Number(body);
+    else own.refusal = status;
+    show();
+  }
+  isSending = false;
+}
+
+/** Sends a GET, or a POST if there is content. The result has no status if no whole response arrived in time. */
+async function request(path: string, content?: unknown): Promise<{ status?: number; body: string }> {
+  try {
+    // `fetch` refuses a relative URL if the address of the page has a user name.
+    const response = await fetch(`${location.origin}/${path}`, {
+      headers: { "content-type": "application/json", "x-process": servedBy ?? "any" },
+      cache: "no-store",
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+      ...(content !== undefined && { method: "POST", body: JSON.stringify(content) }),
+    });
+    return { status: response.status, body: await response.text() };
+  } catch {
+    return { body: "" };
+  }
+}
+
+function pause(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+}
+
+function remember(key: string, value: unknown): void {
+  try {
+    sessionStorage.setItem(key, JSON.stringify(value));
+  } catch {
+    // A browser can forbid storage. The page still warns before it loses a message.
+  }
+}
+
+function recall<Value>(key: string): Value | undefined {
+  try {
+    return JSON.parse(sessionStorage.getItem(key) ?? "null") ?? undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function showEnd(): void {
+  show();
+  log.scrollTop = log.scrollHeight;
 }
 
 function show(): void {
-  const { process = "", processes = [] } = visit ?? {};
-  const at = isConnected ? ["This page is served by process ", badge(process)] : ["Connecting to another process…"];
+  // Measured first, because the boxes of the processes take their height from the list.
+  const isAtEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 20;
+  outbox = outbox.filter((own) => !isInRoom(own));
+  remember("outbox", outbox);
+  showProcesses();
+  showRoom();
+  if (isAtEnd) log.scrollTop = log.scrollHeight;
+}
+
+/** A room keeps only its latest messages, so the page may never see the id of its own. */
+function isInRoom({ message, room, total = Infinity }: OwnMessage): boolean {
+  const state = states.get(room);
+  return state !== undefined && (state.total >= total || state.messages.some(({ id }) => id === message.id));
+}
+
+function showProcesses(): void {
+  // The page cannot tell whether a process, the network or the browser is at fault.
+  const at = servedBy ? ["This page is served by process ", badge(servedBy)] : ["No connection. Trying again…"];
   byId("connection").replaceChildren(...at);
   const focused = document.activeElement?.getAttribute("href");
   byId("processes").replaceChildren(
@@ -88,23 +173,30 @@ function show(): void {
     }),
   );
   if (focused) document.querySelector<HTMLElement>(`a[href="${CSS.escape(focused)}"]`)?.focus();
-  const { home, messages = [], room } = states.get(current) ?? {};
-  byId("room").replaceChildren(current);
-  byId("home").replaceChildren(
-    ...(home === undefined ? [room === undefined ? "opening…" : "moving…"] : ["lives in process ", badge(home)]),
-  );
-  const isAtEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 20;
-  const waiting = [...unconfirmed.values()].filter((each) => each.room === current);
+}
+
+function showRoom(): void {
+  const room = currentRoom();
+  const isUnknown = states.size > 0 && !states.has(room);
+  const { home, messages = [] } = states.get(room) ?? {};
+  const away = isUnknown ? "Choose a room above." : homes.has(room) ? "moving…" : "opening…";
+  byId("room").replaceChildren(isUnknown ? "No such room" : room);
+  byId("home").replaceChildren(...(home === undefined ? [away] : ["lives in process ", badge(home)]));
+  byId<HTMLButtonElement>("send").disabled = isUnknown;
   log.replaceChildren(
     ...messages.map((message) => line(message)),
-    ...waiting.map(({ message }) => line(message, "waiting")),
+    ...outbox.filter((own) => own.room === room).map(ownLine),
   );
-  if (isAtEnd) log.scrollTop = log.scrollHeight;
+}
+
+function ownLine({ message, refusal }: OwnMessage): HTMLElement {
+  if (refusal === undefined) return line(message, "waiting");
+  return line({ ...message, text: `${message.text} (not sent: status ${refusal})` }, "waiting refused");
 }
 
 function link({ home, room, total }: RoomState): HTMLElement {
   const state = home === undefined ? "moving" : undefined;
-  const here = room === current ? "page" : undefined;
+  const here = room === currentRoom() ? "page" : undefined;
   const count = element("span", { class: "count" }, home === undefined ? "moving…" : String(total));
   return element("li", {}, element("a", { href: `#${room}`, class: state, "aria-current": here }, `${room} `, count));
 }
