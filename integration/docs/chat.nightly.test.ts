@@ -2,10 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it, onTestFailed, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { findServer } from "../../scripts/lib/server-report.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Browser, type Chromium, findChromium } from "../extensions/management/page/support/browser.ts";
+import { openTabs } from "../harness/browser-tabs.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 
@@ -86,3 +87,38 @@ it.skipIf(!chromium)(
     expect([...faults, ...visitor.faults]).toEqual([]);
   },
 );
+
+describe.skipIf(!chromium)("the page of the guide's chat", () => {
+  async function open() {
+    const server = await startServer(saveFiles(), await freePort());
+    const browser = await Browser.start(chromium as Chromium, [], (end) => onTestFinished(async () => await end()));
+    return { ...server, ...(await browser.open(server.url)) };
+  }
+
+  it("works in eight tabs, and a hidden tab catches up when it is shown", async () => {
+    const { page, post } = await open();
+    const { last, showFirst } = await openTabs(page, 8);
+    await expect.poll(() => post(randomUUID(), "Hello")).toBe(200);
+    await expect.poll(() => last.locator("li").allTextContents()).toEqual(["Bob: Hello"]);
+    await showFirst();
+    await expect.poll(() => page.locator("li").allTextContents()).toEqual(["Bob: Hello"]);
+  });
+
+  it("says what is wrong with the name of a room", async () => {
+    const { page, url } = await open();
+    await page.goto(`${url}?room=100%`);
+    await expect.poll(() => page.getByRole("status").textContent()).toMatch(/name of a room/);
+  });
+
+  it("warns before it is closed with an unconfirmed message", async () => {
+    const { page } = await open();
+    const dialogs: string[] = [];
+    page.on("dialog", (dialog) => dialogs.push(dialog.type()));
+    await page.route("**/messages", (route) => route.abort());
+    await page.getByLabel("Name").fill("Ada");
+    await page.getByLabel("Message").fill("Hello");
+    await page.getByRole("button").click();
+    await page.close({ runBeforeUnload: true });
+    await expect.poll(() => dialogs).toEqual(["beforeunload"]);
+  });
+});
