@@ -46,8 +46,9 @@ async function sendEvents(key: string, from: number, response: ServerResponse): 
 
 async function respond(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
   const { headers, method, url = "" } = request;
-  if (url === "/") return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
-  const [, key = "", action] = /^\/chats\/([\w-]{1,100})\/(\w+)$/.exec(url) ?? [];
+  const [pathname = ""] = url.split("?", 1);
+  if (pathname === "/") return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
+  const [, key = "", action] = /^\/chats\/([\w-]{1,100})\/(\w+)$/.exec(pathname) ?? [];
   // Browsers let the page of any site post plain text, with the user's cookies.
   if (method === "POST" && (headers["sec-fetch-site"] ?? "same-origin") !== "same-origin")
     return response.writeHead(403).end("Other sites cannot post.");
