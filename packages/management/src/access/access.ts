@@ -1,5 +1,6 @@
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
+import { NO_TOKEN_IS_SET } from "./challenge.js";
 import { hasToken, TOKEN_HEADER, TOKEN_VARIABLE, type Token, tokenOf } from "./token.js";
 
 /** Also as an IPv6 address, which is what a server that listens on `::` sees. */
@@ -23,12 +24,18 @@ const FORWARDING = /^(forwarded|via|x-forwarded.*|x-(real|client|cluster-client)
 export async function requireAccess(access: Access, request: ManagementRequest, rules: AccessRules): Promise<void> {
   if (await hasAccess(access, request, rules)) return;
   const given = tokenOf(request);
-  if (access !== "read" && (await hasToken(given, rules.readToken))) {
+  const isReader = access !== "read" && (await hasToken(given, rules.readToken));
+  if (rules.token === undefined && (access !== "read" || rules.readToken === undefined)) {
+    const message = `This node has no token that allows this. Set ${TOKEN_VARIABLE} or the option token first, and restart the node.`;
+    const challenge = `Bearer realm="rollcall", ${NO_TOKEN_IS_SET}`;
+    throw new ManagementError(isReader ? "READ_ONLY" : "UNAUTHORIZED", message, { "www-authenticate": challenge });
+  }
+  if (isReader) {
     const message = `This token only reads reports. Send that of the option token, or of ${TOKEN_VARIABLE}.`;
     throw new ManagementError("READ_ONLY", message);
   }
   if (given !== undefined) {
-    const message = `This node does not accept the token. Send that of its option token, or of its ${TOKEN_VARIABLE}. A node without either accepts none.`;
+    const message = `This node does not accept the token. Send that of its option token, or of its ${TOKEN_VARIABLE}.`;
     const challenge = 'Bearer realm="rollcall", error="invalid_token"';
     throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": challenge });
   }

@@ -148,7 +148,7 @@ describe("a token", () => {
 
 describe("an answer that refuses a request", () => {
   it("says what to send, and names no node", async () => {
-    const { headers, report, text } = await ask(managementHandler(system), "/members", { address: "10.0.0.7" });
+    const { headers, report, text } = await ask(managementHandler(system, LOCAL), "/members", { address: "10.0.0.7" });
     expect(report.error).toEqual({ code: "UNAUTHORIZED", message: expect.stringContaining("Authorization: Bearer") });
     expect(headers.get("www-authenticate")).toMatch(/^Bearer/);
     expect(text).not.toContain(system.cluster.self.address);
