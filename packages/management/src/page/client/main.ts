@@ -34,7 +34,7 @@ async function ask(): Promise<void> {
   } catch (error) {
     if (error instanceof RequestError && error.code === "UNAUTHORIZED") {
       timer.isPaused = true;
-      signIn.show();
+      signIn.show(error);
       return;
     }
     failure = { reason: reasonOf(error), since: failure?.since ?? Date.now() };

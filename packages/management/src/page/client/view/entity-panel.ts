@@ -1,33 +1,59 @@
 import type { PendingSends } from "@rollcall/cluster/actors";
 import { alarmText, entityFacts, REPAIRS, repairText } from "../../../findings/entity-text.js";
+import { keyTitle } from "../../../findings/keys.js";
+import { clockTime } from "../../../findings/text.js";
 import type { EntityReport, RepairReport, SendRepairReport } from "../../../reports.js";
-import { type Access, RequestError } from "../net/access.js";
+import { type Access, AccessError, failureText, RequestError, StatusError } from "../net/access.js";
 import { byId, type Child, element, update } from "./dom.js";
+import { showLateOutcome } from "./late-outcomes.js";
 
 /** The node waits up to 9 s for the owner. */
 const TIME_LIMIT_MS = 12_000;
+
+const ASKING = "Asking its owner…";
 
 interface Named {
   readonly type: string;
   readonly key: string;
 }
 
+/**
+ * The time from opening the dialog to closing it. A response changes the dialog only during the visit that has asked for
+ * it, even if the same key is open again.
+ */
+interface Visit {
+  readonly named: Named;
+  /** How many refreshes have begun, and which one is shown. Behind a load balancer, they end in any order. */
+  readonly refreshes: { begun: number; shown: number };
+  /** When the shown facts arrived. */
+  readAt?: number;
+  /** What the last pressed button does. The outcome and the form for the token belong to this action alone. */
+  action?: (newToken?: string) => Promise<void>;
+}
+
 /** A dialog that shows one entity, and repairs it. */
 export class EntityPanel {
   readonly #access: Access;
   readonly #dialog = byId<HTMLDialogElement>("entity");
+  readonly #outcome = byId("entity-outcome");
+  readonly #force = byId<HTMLInputElement>("entity-force");
   readonly #tokenForm = byId("entity-token-form");
-  #named: Named | undefined;
-  /** What was refused for lack of the token. */
-  #refused: (() => Promise<unknown>) | undefined;
+  readonly #tokenField = byId<HTMLInputElement>("entity-token");
+  #visit: Visit | undefined;
 
   constructor(access: Access) {
     this.#access = access;
     const field = (id: string) => byId<HTMLInputElement>(id);
     document.addEventListener("click", ({ target }) => {
-      const { alarm, entity: key, repair, send, type } = (target as Element).closest("button")?.dataset ?? {};
-      if (type !== undefined && key !== undefined) this.#open({ type, key });
-      else if (repair !== undefined) this.#repair(repair, alarm, send);
+      const button = (target as Element).closest("button");
+      const { alarm, entity: key, repair, send, type } = button?.dataset ?? {};
+      if (type !== undefined && key !== undefined) return this.#open({ type, key });
+      if (button === null || this.#visit === undefined) return;
+      if (button.id === "entity-values") this.#showValues(this.#visit);
+      else if (repair !== undefined) {
+        const part = { ...(alarm !== undefined && { alarm }), ...(send !== undefined && { send }) };
+        this.#repair(this.#visit, repair, part, button.textContent);
+      }
     });
     byId("look-up").addEventListener("submit", (event) => {
       event.preventDefault();
@@ -35,91 +61,138 @@ export class EntityPanel {
     });
     this.#tokenForm.addEventListener("submit", (event) => {
       event.preventDefault();
-      access.keepToken(field("entity-token").value.trim());
-      field("entity-token").value = "";
-      if (this.#refused !== undefined) void this.#attempt(this.#refused);
+      void this.#visit?.action?.(this.#tokenField.value.trim());
     });
-    byId("entity-values").addEventListener("click", () => void this.#attempt(() => this.#load(true)));
     byId("entity-close").addEventListener("click", () => this.#dialog.close());
+    // Unlike `close`, this event comes at once, so no response can slip in between.
+    this.#dialog.addEventListener("beforetoggle", ({ newState }) => {
+      if (newState === "closed") this.#clear();
+    });
   }
 
-  /** Asks again if the dialog is open. The outcome of the last repair stays. */
+  /** Asks for the facts again if the dialog is open. If that fails, the last facts stay, and are marked as old. */
   refresh(): void {
-    if (this.#dialog.open) this.#load().catch((error: unknown) => update(byId("entity-facts"), failure(error)));
+    if (this.#visit !== undefined) void this.#refresh(this.#visit);
   }
 
   #open(named: Named): void {
-    this.#named = named;
+    this.#clear();
+    this.#visit = { named, refreshes: { begun: 0, shown: 0 } };
     update(byId("entity-title"), `${named.type} `, element("bdi", {}, `"${named.key}"`));
-    for (const id of ["entity-outcome", "entity-json"]) update(byId(id));
-    update(byId("entity-facts"), "Asking its owner…");
-    byId<HTMLInputElement>("entity-force").checked = false;
-    this.#tokenForm.hidden = true;
+    update(byId("entity-age"), ASKING);
     this.#dialog.showModal();
     this.refresh();
   }
 
-  async #load(withValues = false): Promise<void> {
-    const named = this.#named;
-    const query = new URLSearchParams({ ...named, ...(withValues && { values: "true" }) });
-    const report = await this.#access.read<EntityReport>(`entity?${query}`, AbortSignal.timeout(TIME_LIMIT_MS));
-    if (named !== this.#named) return;
-    update(byId("entity-facts"), factsView(report));
-    if (withValues) update(byId("entity-json"), JSON.stringify(report.values ?? {}, undefined, 2));
+  #clear(): void {
+    this.#visit = undefined;
+    for (const id of ["entity-facts", "entity-json"]) update(byId(id));
+    this.#force.checked = false;
+    this.#say(undefined);
   }
 
-  #repair(path: string, alarm: string | undefined, send: string | undefined): void {
-    const body = {
-      ...(this.#named as Named),
-      ...(alarm !== undefined && { alarm }),
-      ...(send !== undefined && { send }),
+  async #refresh(visit: Visit): Promise<void> {
+    const number = ++visit.refreshes.begun;
+    const result = await settled(this.#read(visit.named));
+    if (visit !== this.#visit || number < visit.refreshes.shown) return;
+    visit.refreshes.shown = number;
+    if ("report" in result) {
+      visit.readAt = Date.now();
+      update(byId("entity-facts"), factsView(result.report));
+      update(byId("entity-age"), element("span", { class: "quiet" }, `Read at ${clockTime(visit.readAt)}`));
+    } else {
+      const old =
+        visit.readAt === undefined ? "" : `These facts are old: they were read at ${clockTime(visit.readAt)}. `;
+      update(byId("entity-age"), bad(old + failureText(result.error)));
+    }
+  }
+
+  /** The values are read once for each press of the button, because the node logs each read as a warning. */
+  #showValues(visit: Visit): void {
+    const action = async (newToken?: string) => {
+      this.#say(ASKING);
+      const result = await settled(this.#read({ ...visit.named, values: "true" }, newToken));
+      if (this.#visit?.action !== action) return;
+      if ("error" in result) return this.#sayFailure(result.error, failureText(result.error));
+      this.#say(undefined);
+      const age = `These values were read at ${clockTime(Date.now())}, and are not refreshed. Press "Show values" to read them again.`;
+      update(
+        byId("entity-json"),
+        element("p", { class: "unsure" }, age),
+        element("pre", {}, JSON.stringify(result.report.values ?? {}, undefined, 2)),
+      );
+      this.refresh();
     };
+    visit.action = action;
+    void action();
+  }
+
+  /** @param label of the button, which names the repair if its failure is shown outside the dialog */
+  #repair(visit: Visit, path: string, part: { alarm?: string; send?: string }, label: string): void {
+    const body = { ...visit.named, ...part };
     const warning = REPAIRS.find((each) => each.path === path)?.warning?.(body);
     if (warning !== undefined && !confirm(warning)) return;
-    const { checked: force } = byId<HTMLInputElement>("entity-force");
-    void this.#attempt(async () => {
-      const signal = AbortSignal.timeout(TIME_LIMIT_MS);
-      const report = await this.#access.post<RepairReport | SendRepairReport>(
-        `entity/${path}`,
-        { ...body, force },
-        signal,
+    const action = async (newToken?: string) => {
+      this.#say(ASKING);
+      const result = await settled(
+        this.#access.post<RepairReport | SendRepairReport>(
+          `entity/${path}`,
+          { ...body, force: this.#force.checked },
+          AbortSignal.timeout(TIME_LIMIT_MS),
+          newToken,
+        ),
       );
-      update(byId("entity-json"));
+      const isAwaited = this.#visit?.action === action;
+      if ("error" in result) {
+        const text = repairFailureText(result.error);
+        if (isAwaited) this.#sayFailure(result.error, text);
+        else showLateOutcome(`${label}, ${keyTitle(body.type, body.key)}: `, bad(text));
+      } else {
+        if (isAwaited) this.#say(repairText(result.report));
+        else showLateOutcome(repairText(result.report));
+        if (visit === this.#visit) update(byId("entity-json"));
+      }
       this.refresh();
-      return repairText(report);
-    });
+    };
+    visit.action = action;
+    void action();
   }
 
-  /** @param act may return a sentence about its outcome */
-  async #attempt(act: () => Promise<unknown>): Promise<void> {
-    const outcome = byId("entity-outcome");
+  #read(query: Named & { values?: "true" }, newToken?: string): Promise<EntityReport> {
+    const route = `entity?${new URLSearchParams({ ...query })}`;
+    return this.#access.read(route, AbortSignal.timeout(TIME_LIMIT_MS), newToken);
+  }
+
+  #say(outcome: Child): void {
+    update(this.#outcome, outcome);
     this.#tokenForm.hidden = true;
-    update(outcome, "Asking its owner…");
-    try {
-      update(outcome, (await act()) as Child);
-    } catch (error) {
-      const code = error instanceof RequestError ? error.code : undefined;
-      if (code === "READ_ONLY") update(outcome, "This token only reads reports. Enter the full token of the node.");
-      else if (code === "UNAUTHORIZED") {
-        update(
-          outcome,
-          this.#access.hasToken ? "The node does not accept this token." : "This needs the token of the node.",
-        );
-        this.#access.forgetToken();
-      } else return update(outcome, failure(error));
-      this.#refused = act;
-      this.#tokenForm.hidden = false;
-      byId("entity-token").focus();
-    }
+    this.#tokenField.value = "";
+  }
+
+  /** Also asks for a token, if another one would help. */
+  #sayFailure(error: unknown, text: string): void {
+    this.#say(bad(text));
+    if (!(error instanceof AccessError) || error.token === "unset") return;
+    this.#tokenForm.hidden = false;
+    this.#tokenField.focus();
   }
 }
 
-function failure(error: unknown): HTMLElement {
-  return element(
-    "span",
-    { class: "bad" },
-    error instanceof RequestError ? error.message : "The node does not respond.",
+/** Lets the caller check once, for a report and an error alike, whether the dialog still waits for the response. */
+function settled<Report>(request: Promise<Report>): Promise<{ report: Report } | { error: unknown }> {
+  return request.then(
+    (report) => ({ report }),
+    (error: unknown) => ({ error }),
   );
+}
+
+function repairFailureText(error: unknown): string {
+  const isFromNode = error instanceof RequestError && !(error instanceof StatusError);
+  return failureText(error) + (isFromNode ? "" : " The repair may have been made, so check the facts of the key.");
+}
+
+function bad(text: string): HTMLElement {
+  return element("span", { class: "bad" }, text);
 }
 
 function sendButtons({ id, isRejected }: PendingSends): Child {
