@@ -190,6 +190,14 @@ describe.skipIf(chromium === undefined)("the dialog of a key", () => {
     expect(await dialogText(page)).toContain("not running");
   });
 
+  it("waits for a slow refresh before it begins the next, so that the page keeps its connections", async () => {
+    const { page } = await openDialog(TOKEN);
+    let waiting = 0;
+    await page.route(FACTS, () => void waiting++);
+    for (let round = 0; round < 4; round++) await Promise.all([page.waitForResponse(/\/nodes/), askNow(page)]);
+    expect(waiting).toBe(1);
+  });
+
   it("says when the values were read, and that they are not refreshed", async () => {
     const { carts, page } = await openDialog(TOKEN);
     await press(page, "Show values");

@@ -69,6 +69,14 @@ describe.skipIf(chromium === undefined)("the form for the token", () => {
     await shows(page, "#sign-in", /The server responded with the status 502/);
   });
 
+  it("does not blame the node if a proxy sends its login page", async () => {
+    const { page } = await openForm();
+    await page.route("**/*", (route) => route.fulfill({ contentType: "text/html", body: "<h1>Log in</h1>" }));
+    await signIn(page, TOKEN);
+    await shows(page, "#token-error", /./);
+    expect(await page.locator("#token-error").innerText()).toContain("A proxy has sent another page");
+  });
+
   it("says that a token has to be set first if the node has none", async () => {
     const { page } = await openForm({});
     await shows(page, "#sign-in", /has no token.*Set ROLLCALL_TOKEN/);

@@ -72,7 +72,9 @@ export class EntityPanel {
 
   /** Asks for the facts again if the dialog is open. If that fails, the last facts stay, and are marked as old. */
   refresh(): void {
-    if (this.#visit !== undefined) void this.#refresh(this.#visit);
+    const visit = this.#visit;
+    // Requests that wait for a slow owner would pile up, and take all connections that the browser allows.
+    if (visit !== undefined && visit.refreshes.shown === visit.refreshes.begun) void this.#refresh(visit);
   }
 
   #open(named: Named): void {
@@ -152,7 +154,8 @@ export class EntityPanel {
         else showLateOutcome(repairText(result.report));
         if (visit === this.#visit) update(byId("entity-json"));
       }
-      this.refresh();
+      // A refresh that is under way may have read the facts before the repair.
+      if (visit === this.#visit) await this.#refresh(visit);
     };
     visit.action = action;
     void action();
