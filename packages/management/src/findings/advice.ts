@@ -58,7 +58,7 @@ export const JOIN_ADVICE: Readonly<Record<JoinSituation, readonly [why: string, 
     "its discovery has not responded yet",
     "Wait a moment. If it lasts, check whether the registry responds.",
   ],
-  DISCOVERY_FAILING: ["its discovery fails", "Check the registry and the credentials for it."],
+  DISCOVERY_FAILING: ["its discovery fails", "Correct what the error says."],
   NOTHING_LISTED: [
     "its discovery lists none",
     "Check whether the other nodes run, and are registered under the same name.",

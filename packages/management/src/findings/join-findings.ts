@@ -4,6 +4,7 @@ import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import { recentlyLost } from "./losses.js";
+import { checkAdvice } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
 import { enumerate } from "./text.js";
@@ -111,7 +112,7 @@ function notUp({ node, explanation }: NodeReport, severity: Finding["severity"])
       const todo =
         explanation.downing.record?.problem === undefined
           ? "Wait a moment. If it lasts, look for members that cannot be reached."
-          : "Check that the registry runs, and the rights of this node.";
+          : checkAdvice(explanation.leases?.[0]?.name);
       return [{ code: "NODE_NOT_UP", severity, what: `${address} is not up yet: ${situation.message}.`, todo }];
     }
   }
@@ -183,8 +184,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   const unregistered = reports.filter(({ explanation }) => explanation?.announcement.lastError !== undefined);
   const namesOf = (failing: readonly NodeReport[]) => enumerate(failing.map(({ node }) => addressOf(node)).sort());
   const discovery = unlisted[0]?.explanation?.join.discovery;
-  const todo =
-    "Check the registry, and the credentials for it. The members stay connected, but new nodes may not find them.";
+  const todoFor = (name: string) => `${checkAdvice(name)} The members stay connected, but new nodes may not find them.`;
   if (discovery?.lastError !== undefined) {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
     return [
@@ -192,7 +192,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
         code: "DISCOVERY_FAILING",
         severity: "warning",
         what,
-        todo,
+        todo: todoFor(discovery.name),
         more: discovery.lastError.message,
         outage: { service: "discovery", name: discovery.name },
       },
@@ -206,7 +206,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
       code: "REGISTRATION_FAILING",
       severity: "warning",
       what: `${namesOf(unregistered)} cannot register in the registry.`,
-      todo,
+      todo: todoFor(outage.name),
       more,
       outage,
     },

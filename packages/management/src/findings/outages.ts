@@ -1,6 +1,7 @@
 import { enumerate } from "@rollcall/core/internal";
 import type { Finding } from "./cluster-report.js";
 import { including } from "./codes.js";
+import { mechanismOf } from "./mechanisms.js";
 
 /** The most harmful first. */
 const SERVICES = ["members", "the store", "leases", "discovery"] as const;
@@ -25,7 +26,7 @@ export function mergeOutages(found: readonly RelatedFinding[]): Finding[] {
   const merged = new Set<RelatedFinding>();
   for (const first of outages) {
     if (merged.has(first)) continue;
-    const alike = outages.filter((each) => rank(each) > rank(first) && mechanismOf(each) === mechanismOf(first));
+    const alike = outages.filter((each) => rank(each) > rank(first) && adapterOf(each) === adapterOf(first));
     const services = [first, ...alike].map(({ outage }) => outage?.service);
     const effects = found.filter(({ follows }) => follows?.some((each) => services.includes(each)));
     const own = [...alike, ...effects].filter((each) => !merged.has(each));
@@ -42,9 +43,8 @@ export function ofMembers(findings: readonly Finding[]): RelatedFinding[] {
   return findings.map((each) => (each === first ? { ...each, outage: { service: "members", name: "members" } } : each));
 }
 
-/** `postgres` of `postgres(rollcall_states)`. */
-function mechanismOf({ outage }: RelatedFinding): string | undefined {
-  return outage?.name.split("(")[0];
+function adapterOf({ outage }: RelatedFinding): string | undefined {
+  return outage && mechanismOf(outage.name);
 }
 
 function withParts(
@@ -53,9 +53,16 @@ function withParts(
 ): Finding {
   if (parts.length === 0) return finding;
   const services = [...new Set(parts.flatMap(({ outage }) => outage?.service ?? []))];
-  const too =
-    services.length === 0 ? "" : ` So ${services.join() === "discovery" ? "does" : "do"} ${enumerate(services)}.`;
   const effects = parts.filter(({ outage }) => outage === undefined).map(({ effect, what }) => effect ?? what);
-  const more = [finding.more?.replace(/[^.…]$/u, "$&."), ...new Set(effects)].filter(Boolean).join(" ");
-  return { ...finding, ...including(finding, parts), what: finding.what + too, more };
+  // The outage would explain the effects, but they can have other causes.
+  const meanwhile = effects.length > 0 && `At the same time: ${[...new Set(effects)].join(" ")}`;
+  const more = [finding.more?.replace(/[^.…]$/u, "$&."), meanwhile].filter(Boolean).join(" ");
+  return { ...finding, ...including(finding, parts), what: finding.what + failToo(services), more };
+}
+
+/** A sentence of its own, because the one before it can have any verb. */
+function failToo(services: readonly Service[]): string {
+  if (services.length === 0) return "";
+  const subject = enumerate(services).replace(/^./, (letter) => letter.toUpperCase());
+  return ` ${subject} ${services.join() === "discovery" ? "fails" : "fail"} too.`;
 }

@@ -3,6 +3,7 @@ import { addressOf, count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
 import { about, findTroubles, keyTitle } from "./keys.js";
+import { checkAdvice } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { duration, enumerate } from "./text.js";
 
@@ -204,7 +205,7 @@ function failing({ failsOn, name, problem }: StoreSummary): RelatedFinding[] {
       code: "STORE_FAILING",
       severity: "warning",
       what: `The store ${excerpt(name)} fails for ${enumerate(failsOn)}.`,
-      todo: "Check that the database runs, and the rights of these nodes. Until then, calls that load or write fail, and alarms wait.",
+      todo: `${checkAdvice(name, "database")} Until then, calls that load or write fail, and alarms wait.`,
       more: excerpt(problem ?? "", MAX_MESSAGE),
     },
   ];

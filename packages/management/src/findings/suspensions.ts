@@ -1,5 +1,6 @@
 import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
+import { checkAdvice } from "./mechanisms.js";
 import { enumerate } from "./text.js";
 
 /** Nodes that would continue if the record confirmed them. Other suspensions follow from the findings on members. */
@@ -8,15 +9,15 @@ export function suspensionFindings({ reports }: ClusterReport): Finding[] {
     const { record, suspended } = explanation?.downing ?? {};
     return suspended === undefined || record?.problem === undefined
       ? []
-      : [{ node, problem: record.problem, missing: suspended.missing }];
+      : [{ node, problem: record.problem, missing: suspended.missing, registry: explanation?.leases?.[0]?.name }];
   });
   if (affected[0] === undefined) return [];
   const names = enumerate(affected.map(({ node }) => addressOf(node)).sort());
   const why = affected.some(({ missing }) => missing > 0)
-    ? "while members are missing"
-    : "to rule out a replacement of this cluster";
-  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used ${why}.`;
-  const todo = "Check that the registry runs, and the rights of these nodes. The work resumes by itself.";
+    ? " while members are missing"
+    : ", and only the record can rule out that a new cluster has replaced this one";
+  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used${why}.`;
+  const todo = `${checkAdvice(affected[0].registry)} The work resumes when the record can be used again.`;
   return [
     {
       code: "SUSPENDED_BY_REGISTRY",

@@ -73,7 +73,7 @@ describe("with a backend", () => {
     world.leases.fail();
     await world.clock.advance(10_000);
     const findings = findAll(pictureFrom(world, only));
-    expect(findings[0]?.what).toMatch(/suspended on 10.0.0.1:7337.*to rule out a replacement/);
+    expect(findings[0]?.what).toMatch(/suspended on 10.0.0.1:7337.*rule out that a new cluster has replaced/);
     expect(JSON.stringify(findings)).not.toContain("partition");
   });
 
