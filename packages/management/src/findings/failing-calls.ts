@@ -35,6 +35,10 @@ const ADVICE: Readonly<Record<string, string>> = {
 /** Errors to which the advice for their code does not apply. */
 const HAS_OWN_CAUSE = /^No instance of |cannot start: |was given up by request/;
 
+/** These calls time out, but no actor is slow, and no outage has to be the cause. */
+const EMPTY_POOL = /^No actor of the pool .*: no actor is registered under this key/s;
+const FILL_POOL = "The pool is empty. Start a node that registers an actor under its key (receptionist.register).";
+
 type Failure = CallFailure & { readonly method: MethodFigures };
 
 /** Keys in trouble, and the calls that fail for other reasons. */
@@ -48,10 +52,10 @@ export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
     return troubleFinding(trouble, own.length === 0 ? "" : shareOf(own));
   });
   const others = failing.filter((failure) => !troubles.some((trouble) => explains(trouble, failure)));
-  const byCode = Map.groupBy(others, ({ code }) => code);
+  const byCause = Map.groupBy(others, ({ code, message }) => `${code} ${EMPTY_POOL.test(message)}`);
   return [
     ...firstFindings(ofKeys, "More keys have trouble.", "rollcall keys lists those whose calls fail."),
-    ...Array.from(byCode.values(), (same) => failingCalls(same, clusterReport)),
+    ...Array.from(byCause.values(), (same) => failingCalls(same, others, clusterReport)),
     ...(failing.length === 0 ? pastFailures(all) : []),
   ];
 }
@@ -70,25 +74,39 @@ function explains({ keys, kind, named, type }: TroubledKeys, failure: Failure): 
   return kind === "start" && named.some(({ message }) => failure.message.includes(beginning(message)) || keys > 1);
 }
 
-function failingCalls(same: readonly Failure[], { cluster, reports }: ClusterReport): RelatedFinding {
+/** @param all the failures of all findings of this kind, including `same` */
+function failingCalls(
+  same: readonly Failure[],
+  all: readonly Failure[],
+  { cluster, reports }: ClusterReport,
+): RelatedFinding {
   const [{ code, key, message, method, type }] = same as [Failure];
   const where = code === "REMOTE_ERROR" ? failingNodesText(method, reports, cluster.members) : undefined;
   const names = [...new Set(same.map(({ method }) => nameOf(method)))];
   // Without an owner, the key cannot be inspected.
   const hasOwner = !/no node hosts /.test(message);
+  const follows = causesOf(code, message);
+  // One outage causes several codes. Their findings have the same effect, so that the outage counts each call once.
+  const related = all.filter((each) => causesOf(each.code, each.message).some((cause) => follows.includes(cause)));
   return {
     code: "CALLS_FAILING",
     severity: "warning",
     what: `Calls to ${enumerate(names)} fail with ${code}.`,
-    todo: (HAS_OWN_CAUSE.test(message) ? undefined : ADVICE[code]) ?? "The error below has the cause.",
+    todo: adviceFor(code, message),
     more: [where, shareOf(same), `The latest error: ${message}`].filter(Boolean).join(" "),
     ...(type !== undefined && key !== undefined && hasOwner && about(type, key)),
-    follows: causesOf(code, message),
-    effect: shareOf(same),
+    follows,
+    effect: shareOf(related),
   };
 }
 
+function adviceFor(code: string, message: string): string {
+  if (EMPTY_POOL.test(message)) return FILL_POOL;
+  return (HAS_OWN_CAUSE.test(message) ? undefined : ADVICE[code]) ?? "The error below has the cause.";
+}
+
 function causesOf(code: string, message: string): Service[] {
+  if (EMPTY_POOL.test(message)) return [];
   // A call can run out of time before the request to the store does.
   if (code === "TIMED_OUT") return ["members", "the store"];
   // A method can pass the error on.

@@ -3,6 +3,7 @@ import { addressOf, excerpt, grouped, unicodeEscapes } from "@rollcall/core/inte
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { entitiesOf } from "./entities.js";
 import type { RelatedFinding } from "./outages.js";
+import { findTasks } from "./tasks.js";
 import { enumerate } from "./text.js";
 
 /**
@@ -19,12 +20,15 @@ export interface TroubledKeys {
   /** Number of all of them. */
   readonly keys: number;
   readonly nodes: readonly string[];
+  /** Whether tasks of the type have failed. A node reports a failing task as the alarm that begins it. */
+  readonly hasFailedTasks: boolean;
 }
 
 const KINDS: readonly TroubledKey["kind"][] = ["laterState", "start", "overloaded", "slow", "alarm"];
 
-export function findTroubles({ reports }: ClusterReport): TroubledKeys[] {
-  const entries = reports.flatMap((report) =>
+export function findTroubles(clusterReport: ClusterReport): TroubledKeys[] {
+  const tasks = findTasks(clusterReport);
+  const entries = clusterReport.reports.flatMap((report) =>
     entitiesOf(report).flatMap(({ host, type }) =>
       (host?.troubled ?? []).map((troubled) => ({ ...troubled, type, node: addressOf(report.node) })),
     ),
@@ -36,7 +40,9 @@ export function findTroubles({ reports }: ClusterReport): TroubledKeys[] {
       const byNode = new Map(same.map(({ keys, node }) => [node, keys]));
       const named = same as [(typeof same)[0]];
       const keys = [...byNode.values()].reduce((sum, each) => sum + each, 0);
-      return { type: named[0].type, kind: named[0].kind, named, keys, nodes: [...byNode.keys()].sort() };
+      const [{ kind, type }] = named;
+      const hasFailedTasks = tasks.some((each) => each.type === type && each.failed > 0);
+      return { type, kind, named, keys, nodes: [...byNode.keys()].sort(), hasFailedTasks };
     },
   );
   return troubles.sort((one, other) => KINDS.indexOf(one.kind) - KINDS.indexOf(other.kind));
@@ -44,7 +50,7 @@ export function findTroubles({ reports }: ClusterReport): TroubledKeys[] {
 
 /** @param failures a sentence about the calls that have failed because of it */
 export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFinding {
-  const { keys, kind, named, nodes, type } = trouble;
+  const { hasFailedTasks, keys, kind, named, nodes, type } = trouble;
   const [{ during, key, message }] = named;
   const title = keyTitle(type, key);
   const others = named.slice(1, 4).map((each) => quoted(each.key));
@@ -98,7 +104,10 @@ export function troubleFinding(trouble: TroubledKeys, failures = ""): RelatedFin
       return {
         ...common,
         code: "ALARM_FAILING",
-        what: keys > 1 ? `Alarms of ${type} fail.` : `An alarm of ${title} fails.`,
+        what:
+          keys > 1
+            ? `Alarms${hasFailedTasks ? " or tasks" : ""} of ${type} fail.`
+            : `An alarm${hasFailedTasks ? " or task" : ""} of ${title} fails.`,
         todo: "Correct onAlarm, onTask or the stored state; it is tried again. To try now or to end it, add --fire-alarm NAME or --delete-alarm NAME to this command.",
       };
   }

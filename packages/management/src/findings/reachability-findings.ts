@@ -153,7 +153,9 @@ function suspected(suspects: readonly string[]): Finding {
 function nextStep(clusterReport: ClusterReport): string | undefined {
   const { leader, self } = clusterReport.cluster;
   const report = (leader === undefined ? undefined : reportOf(clusterReport, leader)) ?? reportOf(clusterReport, self);
-  const because = report?.explanation?.downing.because;
+  // In the leader's sentence, "this node" is the leader, and not the node that the reader has asked.
+  const author = report === undefined || report.node === self ? "this node" : addressOf(report.node);
+  const because = report?.explanation?.downing.because?.replace(/\bthis node\b/g, author);
   const leaderless = leader === undefined ? "No member leads, so no node can join. " : "";
   return because === undefined ? undefined : `${leaderless}What the cluster does: ${withShortTimes(because)}`;
 }
