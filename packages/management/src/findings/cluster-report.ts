@@ -35,6 +35,11 @@ export interface ClusterReport {
   readonly leftOut: number;
 }
 
+/** Whether each member has reported, so that sums over the reports describe the whole cluster. */
+export function isComplete({ leftOut, reports }: ClusterReport): boolean {
+  return leftOut === 0 && reports.every(({ explanation }) => explanation !== undefined);
+}
+
 export function reportOf({ reports }: ClusterReport, node: string): NodeReport | undefined {
   return reports.find((report) => report.node === node);
 }

@@ -6,6 +6,9 @@ import type { RelatedFinding } from "./outages.js";
 import { jobsOf } from "./reported.js";
 import { clockTime, duration } from "./text.js";
 
+/** Follows the time of the next run while no known node has the job. */
+export const IF_OWNED = ", if a node has the job by then";
+
 /** A job as all members report it. */
 export interface JobSummary extends ScheduleExplanation {
   /** Address of the node that has the job. */
@@ -73,8 +76,11 @@ function missed({ here, name }: JobSummary): Finding {
 function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
   const { endedAt = "", error, failures = 0, outcome } = lastResult ?? {};
   const inRow = failures > 1 ? `${count(failures, "run")} in a row have not succeeded. ` : "";
+  const condition = runsOn === undefined ? IF_OWNED : "";
   const next =
-    nextRun === undefined ? "No further run is due." : `The next run is at ${clockTime(Date.parse(nextRun))}.`;
+    nextRun === undefined
+      ? "No further run is due."
+      : `The next run is at ${clockTime(Date.parse(nextRun))}${condition}.`;
   if (outcome === "lost") {
     return {
       code: "JOB_INTERRUPTED",

@@ -13,6 +13,8 @@ const PATIENCE_MS = 10_000;
 /** The workers of one type, as all members report them. */
 export interface WorkerSummary {
   readonly type: string;
+  /** With those of hosts that have not reported. */
+  readonly total: number;
   /** Without those of hosts that have not reported. */
   readonly wanted: number;
   readonly running: number;
@@ -40,6 +42,7 @@ export function findWorkers({ reports }: ClusterReport): WorkerSummary[] {
       const missing = hosts.flatMap(({ missing = [], node }) => missing.map((worker) => ({ ...worker, node })));
       return {
         type,
+        total: all,
         wanted: hosts.length < hostCount ? sum("wanted") : all,
         running: sum("running"),
         failing: sum("failing"),

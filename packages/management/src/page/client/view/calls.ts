@@ -4,6 +4,7 @@ import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { clockTime, latency } from "../../../findings/text.js";
 import type { MethodFigures } from "../../../reports.js";
 import { type Child, element } from "./dom.js";
+import { incompleteNote } from "./incomplete.js";
 import { type Column, table } from "./table.js";
 
 /** Methods beyond these are hidden until the reader asks for them. */
@@ -14,12 +15,14 @@ const BAD_SHARE = 0.01;
 /** Calls and errors by minute and by method, of all members. */
 export function callsView(clusterReport: ClusterReport): Child[] {
   const summary = summariseCalls(clusterReport);
-  if (summary.methods.length === 0) return [element("p", {}, "The members made no calls in the last minutes.")];
+  const note = incompleteNote(clusterReport);
+  if (summary.methods.length === 0) return [note, element("p", {}, "The members made no calls in the last minutes.")];
   const { methods } = summary;
   const keyOf = ({ actorClass, method }: MethodFigures) => `${actorClass}.${method}`;
   const caption = "Methods of actors";
   const rest = methods.slice(SHOWN);
   return [
+    note,
     element("div", { class: "charts" }, ...chart("Calls", summary, "calls"), ...chart("Errors", summary, "errors")),
     element("p", { class: "quiet" }, period(summary)),
     table({ caption, columns: COLUMNS, rows: methods.slice(0, SHOWN), keyOf }),

@@ -20,6 +20,8 @@ interface Row {
   /** The number of members that report how they see this one, and that reach it. */
   readonly observers: number;
   readonly reachedBy: number;
+  /** The number of the other members, including those without a report. */
+  readonly others: number;
   readonly singletons: readonly string[];
   readonly hasLeft: boolean;
   /** Undefined unless it is a spare. */
@@ -34,7 +36,10 @@ export function membersView(
   { rows: sights }: ReachabilityMatrix,
   leaderSince: number | undefined,
 ): Child[] {
-  const singletons = Map.groupBy(findSingletons(clusterReport), ({ runsOn }) => runsOn);
+  const singletons = Map.groupBy(
+    findSingletons(clusterReport).filter(({ isUnconfirmed }) => !isUnconfirmed),
+    ({ runsOn }) => runsOn,
+  );
   const spares = spareNotes(clusterReport);
   const rows = clusterReport.cluster.members.map((member, index): Row => {
     const seen = sights.map((row) => row[index]).filter((sight) => sight !== "self" && sight !== "unknown");
@@ -42,6 +47,7 @@ export function membersView(
       member,
       report: reportOf(clusterReport, member.node),
       observers: seen.length,
+      others: sights.length - 1,
       reachedBy: seen.filter((sight) => !isTrouble(sight)).length,
       singletons: (singletons.get(member.address) ?? []).map(({ name }) => name),
       spare: spares.get(member.node),
@@ -93,8 +99,8 @@ const COLUMNS: readonly Column<Row>[] = [
   { title: "Status", cell: ({ hasLeft, member }) => (hasLeft ? "left" : status(member)) },
   {
     title: "Reached by",
-    cell: ({ observers, reachedBy }) =>
-      observers > 0 && (observers === reachedBy ? `all ${observers}` : `${reachedBy} of ${observers}`),
+    cell: ({ observers, others, reachedBy }) =>
+      observers > 0 && (others === reachedBy ? `all ${observers}` : `${reachedBy} of ${observers}`),
   },
   { title: "Process", cell: ({ member }) => member.process && processText(member.process) },
   { title: "Runs for", cell: ({ report }) => report?.uptimeMs !== undefined && duration(report.uptimeMs) },

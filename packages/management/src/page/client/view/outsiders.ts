@@ -1,5 +1,5 @@
 import { count } from "@rollcall/core/internal";
-import type { ClusterReport } from "../../../findings/cluster-report.js";
+import { type ClusterReport, isComplete } from "../../../findings/cluster-report.js";
 import { findOutsiders, type Outsider } from "../../../findings/outsiders.js";
 import { duration } from "../../../findings/text.js";
 import { type Child, element } from "./dom.js";
@@ -34,13 +34,17 @@ const COLUMNS: readonly Column<Outsider>[] = [
   },
 ];
 
-function discoveryState({ reports }: ClusterReport): string {
-  const known = reports.flatMap(({ explanation }) => (explanation === undefined ? [] : [explanation.join.discovery]));
+function discoveryState(clusterReport: ClusterReport): string {
+  const known = clusterReport.reports.flatMap(({ explanation }) =>
+    explanation === undefined ? [] : [explanation.join.discovery],
+  );
   const [first] = known;
   if (first === undefined) return known.length === 0 ? "" : "No discovery: nodes join by cluster.join.";
   const live = known.filter((discovery) => discovery?.state === "live").length;
   const verb = first.state === "live" ? "lists" : "last listed";
   const listed = first.listed === undefined ? "has listed nothing yet" : `${verb} ${count(first.listed, "node")}`;
-  const working = live === known.length ? "works on all members" : `works on ${live} of ${known.length} members`;
-  return `Discovery (${first.name}) ${working} and ${listed}.`;
+  const share = `${live} of ${count(known.length, "member")}`;
+  const whole = live === known.length ? "all members" : share;
+  const members = isComplete(clusterReport) ? whole : `${share} that ${known.length === 1 ? "has" : "have"} reported,`;
+  return `Discovery (${first.name}) works on ${members} and ${listed}.`;
 }

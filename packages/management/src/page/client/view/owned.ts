@@ -1,10 +1,11 @@
 import { grouped } from "@rollcall/core/internal";
-import type { ClusterReport } from "../../../findings/cluster-report.js";
+import { type ClusterReport, isComplete } from "../../../findings/cluster-report.js";
 import { type EntitySummary, findEntities } from "../../../findings/entities.js";
 import { keyTitle } from "../../../findings/keys.js";
 import { findSingletons, type SingletonSummary } from "../../../findings/singletons.js";
 import { findWorkers, missingText, type WorkerSummary } from "../../../findings/workers.js";
 import { type Child, element } from "./dom.js";
+import { incompleteNote } from "./incomplete.js";
 import { type Column, table } from "./table.js";
 
 /** Missing workers that are named for each type. */
@@ -16,10 +17,13 @@ export function ownedView(clusterReport: ClusterReport): Child[] {
   const workers = findWorkers(clusterReport);
   const all = findEntities(clusterReport);
   const entities = all.filter(({ type }) => !workers.some((each) => each.type === type));
-  if (singletons.length + all.length === 0) return [element("p", {}, "The members use neither.")];
+  const noNode = isComplete(clusterReport) ? "no node" : "no known node";
+  const note = incompleteNote(clusterReport);
+  if (singletons.length + all.length === 0) return [note, element("p", {}, "The members use neither.")];
   return [
+    note,
     singletons.length > 0 &&
-      table({ caption: "Singletons", columns: SINGLETONS, rows: singletons, keyOf: ({ name }) => name }),
+      table({ caption: "Singletons", columns: singletonColumns(noNode), rows: singletons, keyOf: ({ name }) => name }),
     entities.length > 0 && table({ caption: "Entities", columns: ENTITIES, rows: entities, keyOf: ({ type }) => type }),
     workers.length > 0 && table({ caption: "Workers", columns: WORKERS, rows: workers, keyOf: ({ type }) => type }),
     ...workers.flatMap(({ missing, type }) =>
@@ -28,15 +32,16 @@ export function ownedView(clusterReport: ClusterReport): Child[] {
   ];
 }
 
-const SINGLETONS: readonly Column<SingletonSummary>[] = [
+/** @param noNode stands for the node of a singleton that no report places */
+const singletonColumns = (noNode: string): readonly Column<SingletonSummary>[] => [
   { title: "Singleton", cell: ({ name }) => name },
   {
     title: "Runs on",
-    cell: ({ runsOn, problem }) => [
+    cell: ({ isUnconfirmed, runsOn, problem }) => [
       runsOn === undefined
-        ? element("span", { class: "bad" }, "no node")
-        : element("span", { class: "address" }, runsOn),
-      problem !== undefined && `: ${problem}`,
+        ? element("span", { class: "bad" }, noNode)
+        : element("span", { class: isUnconfirmed ? "unsure" : "address" }, isUnconfirmed && "last known on ", runsOn),
+      problem !== undefined && element("div", { class: "given quiet" }, problem),
     ],
   },
   { title: "Hosts", isNumber: true, cell: ({ hosts }) => hosts.length },
@@ -54,8 +59,10 @@ const WORKERS: readonly Column<WorkerSummary>[] = [
   { title: "Workers", cell: ({ type }) => type },
   {
     title: "Running",
-    cell: ({ running, wanted }) =>
-      element("span", running < wanted ? { class: "bad" } : {}, `${grouped(running)} of ${grouped(wanted)}`),
+    cell: ({ running, total, wanted }) => [
+      element("span", { class: running < wanted && "bad" }, `${grouped(running)} of ${grouped(total)}`),
+      total > wanted && element("span", { class: "unsure" }, `, no report on ${grouped(total - wanted)}`),
+    ],
   },
   { title: "Hosts", isNumber: true, cell: ({ hosts }) => hosts },
 ];

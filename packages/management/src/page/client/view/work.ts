@@ -1,6 +1,6 @@
 import { addressOf, count, excerpt, grouped, MAX_MESSAGE } from "@rollcall/core/internal";
-import type { ClusterReport } from "../../../findings/cluster-report.js";
-import { findJobs, type JobSummary } from "../../../findings/jobs.js";
+import { type ClusterReport, isComplete } from "../../../findings/cluster-report.js";
+import { findJobs, IF_OWNED, type JobSummary } from "../../../findings/jobs.js";
 import { findLeases, isRecent, type LeaseSummary } from "../../../findings/leases.js";
 import { findPools, type PoolSummary } from "../../../findings/pools.js";
 import {
@@ -14,6 +14,7 @@ import { findTasks, type TasksSummary } from "../../../findings/tasks.js";
 import { clockTime, duration, enumerate, latency, size } from "../../../findings/text.js";
 import { findTopics, type TopicSummary } from "../../../findings/topics.js";
 import { type Child, element } from "./dom.js";
+import { incompleteNote } from "./incomplete.js";
 import { entityButton } from "./keys.js";
 import { type Column, type TableOptions, table } from "./table.js";
 
@@ -27,18 +28,54 @@ const NAMED = 3;
 
 /** A section each for stores, tasks, alarms, jobs, pools, leases and topics, if the members use them. */
 export function workView(clusterReport: ClusterReport): Child[] {
+  const leases = leaseColumns(isComplete(clusterReport) ? "no member" : "no member that has reported");
   return [
-    section({ caption: "Stores", columns: STORES, rows: findStores(clusterReport), keyOf: ({ name }) => name }),
-    section({ caption: "Tasks", columns: TASKS, rows: findTasks(clusterReport), keyOf: ({ type }) => type }),
-    section({ caption: "Alarms", columns: ALARMS, rows: findAlarms(clusterReport), keyOf: ({ type }) => type }),
-    section({ caption: "Jobs", columns: JOBS, rows: findJobs(clusterReport), keyOf: ({ name }) => name }),
-    section({ caption: "Pools", columns: POOLS, rows: findPools(clusterReport), keyOf: ({ key }) => key }),
-    section({ caption: "Leases", columns: LEASES, rows: findLeases(clusterReport), keyOf: ({ key }) => key }),
-    section({ caption: "Topics", columns: TOPICS, rows: findTopics(clusterReport), keyOf: ({ name }) => name }),
+    section(clusterReport, {
+      caption: "Stores",
+      columns: STORES,
+      rows: findStores(clusterReport),
+      keyOf: ({ name }) => name,
+    }),
+    section(clusterReport, {
+      caption: "Tasks",
+      columns: TASKS,
+      rows: findTasks(clusterReport),
+      keyOf: ({ type }) => type,
+    }),
+    section(clusterReport, {
+      caption: "Alarms",
+      columns: ALARMS,
+      rows: findAlarms(clusterReport),
+      keyOf: ({ type }) => type,
+    }),
+    section(clusterReport, {
+      caption: "Jobs",
+      columns: JOBS,
+      rows: findJobs(clusterReport),
+      keyOf: ({ name }) => name,
+    }),
+    section(clusterReport, {
+      caption: "Pools",
+      columns: POOLS,
+      rows: findPools(clusterReport),
+      keyOf: ({ key }) => key,
+    }),
+    section(clusterReport, {
+      caption: "Leases",
+      columns: leases,
+      rows: findLeases(clusterReport),
+      keyOf: ({ key }) => key,
+    }),
+    section(clusterReport, {
+      caption: "Topics",
+      columns: TOPICS,
+      rows: findTopics(clusterReport),
+      keyOf: ({ name }) => name,
+    }),
   ];
 }
 
-function section<Row>(options: TableOptions<Row>): Child {
+function section<Row>(clusterReport: ClusterReport, options: TableOptions<Row>): Child {
   const { caption, rows } = options;
   if (rows.length === 0) return undefined;
   const rest = rows.slice(SHOWN, MAX_ROWS);
@@ -46,6 +83,7 @@ function section<Row>(options: TableOptions<Row>): Child {
     "section",
     { "data-key": caption },
     element("h2", {}, caption),
+    incompleteNote(clusterReport),
     table({ ...options, rows: rows.slice(0, SHOWN) }),
     rest.length > 0 &&
       element(
@@ -103,11 +141,21 @@ const ALARMS: readonly Column<AlarmsSummary>[] = [
 
 const JOBS: readonly Column<JobSummary>[] = [
   { title: "Job", cell: ({ name }) => given(name) },
-  { title: "Times", cell: ({ expression }) => element("span", { class: "times" }, excerpt(expression, 30)) },
+  {
+    title: "Times",
+    cell: ({ expression, timezone }) => [
+      element("span", { class: "times" }, excerpt(expression, 30)),
+      " ",
+      element("span", { class: "quiet" }, excerpt(timezone)),
+    ],
+  },
   { title: "Runs on", cell: ({ runsOn }) => (runsOn === undefined ? "no known node" : addresses([runsOn])) },
   { title: "Last run", cell: ({ lastRun }) => time(lastRun) ?? "none yet" },
   { title: "Result", cell: result },
-  { title: "Next run", cell: ({ nextRun }) => time(nextRun) },
+  {
+    title: "Next run",
+    cell: ({ nextRun, runsOn }) => nextRun !== undefined && [time(nextRun), runsOn === undefined && IF_OWNED],
+  },
 ];
 
 function result({ here, lastResult }: JobSummary): Child[] {
@@ -143,9 +191,10 @@ const POOLS: readonly Column<PoolSummary>[] = [
   { title: "Waiting for an actor", isNumber: true, cell: ({ waitingCalls }) => grouped(waitingCalls) },
 ];
 
-const LEASES: readonly Column<LeaseSummary>[] = [
+/** @param noHolder stands for the holder of a lease that no report claims */
+const leaseColumns = (noHolder: string): readonly Column<LeaseSummary>[] => [
   { title: "Lease", cell: ({ key }) => given(key) },
-  { title: "Held by", cell: ({ heldBy }) => addresses(heldBy) ?? "no member" },
+  { title: "Held by", cell: ({ heldBy }) => addresses(heldBy) ?? noHolder },
   { title: "Waiting", cell: ({ waiting }) => addresses(waiting) },
   {
     title: "Last loss",
