@@ -40,18 +40,21 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
       const running = known.find(({ instanceOn, node }) => instanceOn !== undefined && addressOf(instanceOn) === node);
       const instanceOn = (running ?? known.find((entry) => entry.instanceOn !== undefined))?.instanceOn;
       const awaited = [...new Set(hosting.flatMap(({ host }) => host?.waitingFor ?? []))].map(addressOf);
+      const isSuspended = hosting.length > 0 && hosting.every((each) => each.isSuspended);
       const failed = hosting.find(({ host }) => host?.problem !== undefined);
       // The reader would take "this node" for the node that reports on the cluster.
       const problem = failed?.host?.problem?.replace(/^this node\b/, failed.node);
+      // A host gives no reason while it does not try to start the instance.
+      const suspension = isSuspended ? "its hosts have suspended what they own" : undefined;
       return {
         name,
         runsOn: instanceOn === undefined ? undefined : addressOf(instanceOn),
         isUnconfirmed: reports.some(({ error, node }) => node === instanceOn && error !== undefined),
-        isSuspended: hosting.length > 0 && hosting.every(({ isSuspended }) => isSuspended),
+        isSuspended,
         hosts: hosting.map(({ node }) => node),
         waitingCalls: known.reduce((sum, { waitingCalls }) => sum + waitingCalls, 0),
         hasFailed: problem !== undefined,
-        problem: problem ?? (awaited.length > 0 ? `waits for ${enumerate(awaited)}` : undefined),
+        problem: problem ?? suspension ?? (awaited.length > 0 ? `waits for ${enumerate(awaited)}` : undefined),
       };
     });
 }
