@@ -152,6 +152,18 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page", () =>
     expect(await page.getByText("Not up to date").isVisible()).toBe(true);
   });
 
+  it("stays signed in if one node behind a load balancer refuses the token", async () => {
+    const { page, systems } = await mounted();
+    let requests = 0;
+    const json = { error: { code: "UNAUTHORIZED", message: "This node does not accept the token." } };
+    await page.route("**/nodes?*", (route) =>
+      requests++ % 2 ? route.continue() : route.fulfill({ status: 403, json }),
+    );
+    await systems[2].shutdown();
+    await expect.poll(() => page.locator("body").innerText()).toMatch(/2 members|asks for its token/);
+    expect(await page.locator("#sign-in").isVisible()).toBe(false);
+  });
+
   it("works in ten tabs", async () => {
     const { page, systems, url } = await mounted();
     const tabs = [page];

@@ -1,7 +1,7 @@
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { clusterReportOf } from "../../../findings/seen-by.js";
 import type { KeysReport, NodesReport } from "../../../reports.js";
-import { type Access, RequestError } from "./access.js";
+import type { Access } from "./access.js";
 
 /** The node itself waits up to 2 s for the others. */
 const TIME_LIMIT_MS = 8_000;
@@ -18,8 +18,8 @@ export interface Picture {
 
 /**
  * Asks for the state of the cluster. During a deploy, a load balancer can pass a request to a node that has not joined
- * yet, is leaving, or has ended. Such a node cannot speak for the cluster, so the request is repeated for another node.
- * If no member responds, the result is the word of a node that is no member.
+ * yet, is leaving, has ended, or has another token. Such a node cannot speak for the cluster, so the request is repeated
+ * for another node. If no member responds, the result is the word of a node that is no member.
  *
  * @throws the last failure if no node has responded
  */
@@ -34,7 +34,6 @@ export async function look(access: Access): Promise<Picture> {
       const { isClient, status } = report.nodes[0]?.explanation ?? {};
       if (status === "up" || isClient) break;
     } catch (error) {
-      if (error instanceof RequestError && error.code === "UNAUTHORIZED") throw error;
       failure = error;
     }
   }
