@@ -72,6 +72,9 @@ describe.skipIf(cannotRun)("the page, during a partition between node 1 and node
     await majority.getByRole("row", { name: "feed 6 of 6" }).waitFor();
     await site.cut([1], [2, 3]);
     await says(majority, `No member reaches ${nodeAt(1)}.`);
+    // That finding can appear while node 1 is only suspected, and still leads.
+    await majority.getByRole("row", { name: new RegExp(`^${nodeAt(2)} ?leader`) }).waitFor();
+    await says(majority, "downs members that stay unreachable");
     await says(minority, "reaches none of the other members");
     await hold(majority, "majority");
     await hold(minority, "minority");
