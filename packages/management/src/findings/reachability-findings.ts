@@ -152,7 +152,10 @@ function suspected(suspects: readonly string[]): Finding {
 /** What the downing strategy is about to do: the leader decides, so its report counts. */
 function nextStep(clusterReport: ClusterReport): string | undefined {
   const { leader, self } = clusterReport.cluster;
-  const report = (leader === undefined ? undefined : reportOf(clusterReport, leader)) ?? reportOf(clusterReport, self);
+  // A report can be two seconds old, so its node may not have noticed anything yet.
+  const report = [leader, self]
+    .map((node) => reportOf(clusterReport, node ?? ""))
+    .find((each) => each?.explanation?.members.some(({ reachability }) => reachability === "unreachable"));
   // In the leader's sentence, "this node" is the leader, and not the node that the reader has asked.
   const author = report === undefined || report.node === self ? "this node" : addressOf(report.node);
   const because = report?.explanation?.downing.because?.replace(/\bthis node\b/g, author);

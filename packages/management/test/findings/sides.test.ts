@@ -29,6 +29,19 @@ it("a setting that differs is a finding on both nodes, until the last one has th
   expect(findings(world, systems[0], /differ/)).toEqual([]);
 });
 
+it("the next step does not come from a leader that had not noticed the unreachable member when it reported", async () => {
+  await using world = new SimulatedCluster({ discovery: true, configure });
+  const [first, second] = [await world.start(), await world.start(), await world.start()];
+  await world.clock.advance(5_000);
+  const [early] = pictureFrom(world, first).reports;
+  world.network.partition(["10.0.0.1", "10.0.0.2"], ["10.0.0.3"]);
+  await world.clock.advance(4_000);
+  const picture = pictureFrom(world, second);
+  const [found] = findAll({ ...picture, reports: picture.reports.with(0, early!) });
+  expect(found?.more).toContain("What the cluster does: ");
+  expect(found?.more).not.toContain(early?.explanation?.downing.because);
+});
+
 it("a node that is suspended says so, and the other side does not", async () => {
   await using world = new SimulatedCluster({ discovery: true, configure });
   const [first, , third] = [await world.start(), await world.start(), await world.start()];

@@ -208,7 +208,7 @@ export function describeDispute(side: OwnSide, record: ClusterRecord | undefined
   if (problem !== undefined)
     return `Members are missing, and none goes down until the cluster record can be used: ${problem}.`;
   if (isAccused(record, side.selfId))
-    return "Another side misses this node, and removes it unless they reach each other again.";
+    return "Another side misses this node. The cluster record removes one of the sides, unless they reach each other again.";
   return "Members are missing. The cluster record removes them unless they return, or a larger side objects.";
 }
 

@@ -102,7 +102,9 @@ const STORES: readonly Column<StoreSummary>[] = [
   {
     title: "State",
     cell: ({ failsOn, problem }) =>
-      problem === undefined ? "works" : [bad("fails"), " for ", addresses(failsOn), detail(problem)],
+      problem === undefined
+        ? "works"
+        : [bad("fails"), ...(failsOn.length > 0 ? [" for ", addresses(failsOn)] : []), detail(problem)],
   },
   { title: "Refused", cell: refusalsText },
   { title: "Commits", isNumber: true, cell: ({ commits }) => grouped(commits) },
@@ -162,6 +164,7 @@ function result({ here, lastResult }: JobSummary): Child[] {
   const running = here?.runningMs === undefined ? undefined : `running for ${duration(here.runningMs)}`;
   if (here?.storeProblem !== undefined) return [bad("waits for its store"), detail(here.storeProblem)];
   if (here?.isOverdue) return [bad("overdue"), `, ${running}`];
+  if (here?.missedSince !== undefined) return [bad("has missed a run"), running !== undefined && `, ${running}`];
   if (lastResult === undefined) return [running];
   const { error, failures, outcome } = lastResult;
   if (failures === 0) return [running ?? outcome];
