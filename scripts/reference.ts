@@ -11,7 +11,7 @@ import { SettingsReader } from "./lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "./lib/source-project.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
 
-const PAGE = "docs/reference/configuration.md";
+const PAGE = "docs/reference/settings.md";
 const packages = workspacePackages();
 const modules = publicModules(packages);
 const fileOf = (specifier: string): string => {

@@ -36,7 +36,7 @@ export default defineConfig({
     },
   },
   transformPageData({ relativePath, frontmatter }) {
-    if (relativePath === "reference/configuration.md") frontmatter.pageClass = "reference configuration";
+    if (relativePath === "reference/settings.md") frontmatter.pageClass = "reference configuration";
     if (relativePath.startsWith("adapters/")) {
       frontmatter.pageClass = "reference configuration";
       // The tables of options need the width.
@@ -51,9 +51,9 @@ export default defineConfig({
     nav: [
       { text: "Start", link: "/start/concepts", activeMatch: "^/start/" },
       { text: "Adapters", items: adapters, activeMatch: "^/adapters/" },
-      { text: "Actors", link: "/actors/which-kind", activeMatch: "^/(actors|storage)/" },
+      { text: "Actors", link: "/start/concepts", activeMatch: "^/(actors|storage)/" },
       { text: "Production", link: "/production/checklist", activeMatch: "^/(production|deploy)/" },
-      { text: "Reference", link: "/reference/configuration", activeMatch: "^/(reference|api)/" },
+      { text: "Reference", link: "/reference/settings", activeMatch: "^/(reference|api)/" },
     ],
     sidebar: sidebar({
       Discovery: adapters,

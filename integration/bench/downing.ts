@@ -1,6 +1,6 @@
 /**
  * Measures, in virtual time, when the singleton of a node that is cut off stops, and when the next one starts. Prints
- * the tables in docs/evidence/faults.md.
+ * the tables in docs/reference/measurements.md.
  */
 
 import { keepMajority, leaseMajority, timeoutDowning } from "@rollcall/cluster";

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
 
 const { hostWallets } = await import(exampleModule("storage/counted-once", "class Wallet"));
-const { Room } = await import(exampleModule("storage/lists", "class Room"));
+const { Room } = await import(exampleModule("storage/values", "class Room"));
 
 it("the wallets of the guide keep up with transfers in rings, and a crash fails and doubles none", async () => {
   await using world = new SimulatedCluster({ backend: true });

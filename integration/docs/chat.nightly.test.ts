@@ -18,7 +18,7 @@ function saveFiles(): string {
   const folder = mkdtempSync(join(REPOSITORY, ".cache/guide/chat-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, "public"));
-  const guide = readFileSync(join(REPOSITORY, "docs/recipes/chat.md"), "utf8");
+  const guide = readFileSync(join(REPOSITORY, "examples/chat/README.md"), "utf8");
   for (const [, code = "", name = ""] of guide.matchAll(/^```\w+\n((?:\/\/|<!--) (\S+).*?)^```/gms)) {
     // Other tests can use the default port of a node.
     writeFileSync(join(folder, name), code.replace("settings.backend =", "settings.node.port = 0;\n$&"));

@@ -11,7 +11,7 @@ import * as Y from "yjs";
 import { exampleModule } from "./support/example-module.ts";
 import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
-const { shareDocuments } = (await import(exampleModule("recipes/documents-with-yjs", "class SharedDocument"))) as {
+const { shareDocuments } = (await import(exampleModule("../examples/yjs/README", "class SharedDocument"))) as {
   readonly shareDocuments: (
     system: ClusterSystem,
     store: object,

@@ -3,7 +3,7 @@ import { keepMajority, leaseMajority, timeoutDowning } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
 import { takeOver } from "../bench/downing/takeover.ts";
 
-const page = readFileSync(new URL("../../docs/evidence/faults.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../docs/reference/measurements.md", import.meta.url), "utf8");
 const SIZES = [3, 7, 20, 60];
 /** Not one of the seeds of the page. */
 const SEED = 101;

@@ -40,7 +40,7 @@ it("the delayed save of the page on entities outlasts a move before its alarm, a
 });
 
 it("the daily alarm of the page on alarms keeps its local time when summer time begins", async () => {
-  const page = await example<{ Digest: typeof Digest }>("storage/alarms", "class Digest");
+  const page = await example<{ Digest: typeof Digest }>("storage/alarms-and-tasks", "class Digest");
   await using world = new SimulatedCluster({ backend: true, startsAt: new Date("2030-03-29T12:00Z") });
   const sent: string[] = [];
   const send = async (user: string, at: number) => void sent.push(`${user} ${new Date(at).toISOString()}`);

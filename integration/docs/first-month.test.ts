@@ -35,7 +35,7 @@ it.for([
 });
 
 it("the journal of the page on lifecycles writes its lines in order, and stops when it is closed", async () => {
-  const page = (await import(exampleModule("actors/lifecycle", "class Journal"))) as { Journal: typeof Journal };
+  const page = (await import(exampleModule("actors/basics", "class Journal"))) as { Journal: typeof Journal };
   const [system] = (await startNodes(2, onTestFinished)) as [ClusterSystem];
   const path = join(temporaryFolder("journal", onTestFinished), "journal");
   const journal = system.spawn(page.Journal, path);
@@ -46,7 +46,7 @@ it("the journal of the page on lifecycles writes its lines in order, and stops w
 });
 
 it("the timer of the page on lifecycles follows virtual time", async () => {
-  const page = (await import(exampleModule("actors/lifecycle", "class Heartbeat"))) as { Heartbeat: typeof Heartbeat };
+  const page = (await import(exampleModule("actors/basics", "class Heartbeat"))) as { Heartbeat: typeof Heartbeat };
   await using world = new SimulatedCluster();
   const heartbeat = (await world.start()).spawn(page.Heartbeat);
   const first = await world.clock.settle(heartbeat.lastBeat());
@@ -55,7 +55,7 @@ it("the timer of the page on lifecycles follows virtual time", async () => {
 });
 
 it("the cache of the page on moves outlasts a move, and still expires", async () => {
-  const { hostProducts } = (await import(exampleModule("actors/moves", "class Product"))) as {
+  const { hostProducts } = (await import(exampleModule("actors/entities", "class Product"))) as {
     hostProducts(
       system: ClusterSystem,
       fetch: () => Promise<number>,

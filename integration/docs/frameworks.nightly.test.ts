@@ -94,7 +94,7 @@ export function POST() {
 it.each(["fastify", "hono"])(
   "the program for %s refuses bad input, gives one status on all nodes, and hands over",
   async (framework) => {
-    await servesAuctions(exampleModule("recipes/fastify-and-hono", `from "${framework}"`));
+    await servesAuctions(exampleModule("recipes/frameworks", `from "${framework}"`));
   },
 );
 
@@ -103,7 +103,7 @@ it("the application of the page on Next.js has one node in each process, ends af
 }, async () => {
   const folder = join(TOOLCHAINS, ".cache/nextjs");
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const page = readFileSync(join(REPOSITORY, "docs/recipes/nextjs.md"), "utf8");
+  const page = readFileSync(join(REPOSITORY, "docs/recipes/frameworks.md"), "utf8");
   const files = [...page.matchAll(/`([\w/[\]]+\.ts)`[^`]*(?:`next build`:)?\n\n```ts.*\n([\s\S]*?)```/g)];
   expect(files).toHaveLength(4);
   // The TypeScript of this repository has no compiler API, which Next.js needs to check types.

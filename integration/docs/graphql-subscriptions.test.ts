@@ -6,7 +6,7 @@ import { exampleModule } from "./support/example-module.ts";
 import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
 const { ClusterPubSub, rootValue, schema } = (await import(
-  exampleModule("recipes/graphql-subscriptions", "class ClusterPubSub")
+  exampleModule("recipes/patterns", "class ClusterPubSub")
 )) as {
   readonly ClusterPubSub: new (
     system: ClusterSystem,

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { exampleModule } from "./support/example-module.ts";
 
-const PAGE = readFileSync(join(REPOSITORY, "docs/deploy/hosting.md"), "utf8");
+const PAGE = readFileSync(join(REPOSITORY, "docs/deploy/containers.md"), "utf8");
 
 // This is the rule of `validateServicesSection` in flyctl's internal/appconfig/validation.go. flyctl itself does not run here.
 it("each service in the fly.toml names processes that the file defines", () => {
@@ -22,7 +22,7 @@ it("each service in the fly.toml names processes that the file defines", () => {
 
 // Railway's CLI evaluates the file with this SDK: https://docs.railway.com/infrastructure-as-code
 it("Railway's SDK reads a service with a health check and a grace period from the file of the page", async () => {
-  const program: RailwayProgram = (await import(exampleModule("deploy/hosting", "defineRailway"))).default;
+  const program: RailwayProgram = (await import(exampleModule("deploy/containers", "defineRailway"))).default;
   const { resources } = await program(createRailwayContext(), project);
   expect(resources).toMatchObject([
     { name: "postgres" },

@@ -12,7 +12,7 @@ import { startProgram } from "../harness/processes/start-program.ts";
 
 /** Runs the first example of the page. @param more code that runs after it */
 async function start(more = ""): Promise<{ program: NodeProcess; http: number }> {
-  const page = readFileSync(join(REPOSITORY, "docs/production/shutdown.md"), "utf8");
+  const page = readFileSync(join(REPOSITORY, "docs/production/deploys.md"), "utf8");
   const [port, http] = [await freePort(), await freePort()];
   const [example] = examplesIn(page);
   const code = (example?.code ?? "")

@@ -4,7 +4,7 @@ import { transform } from "esbuild";
 import { expect, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/reference/log-messages.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/reference/codes.md"), "utf8");
 const lines = [...page.matchAll(/^\| (?:warn|error) \| `([^`]+)` \|/gm)].map(([, line = ""]) => line);
 const files = globSync("{adapters,packages}/*/src/**/*.ts", { cwd: REPOSITORY })
   .map((file) => readFileSync(join(REPOSITORY, file), "utf8"))

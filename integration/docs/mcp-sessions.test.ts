@@ -13,7 +13,7 @@ import { z } from "zod";
 import { exampleModule } from "./support/example-module.ts";
 import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
-const { serveSessions } = (await import(exampleModule("recipes/mcp-sessions", "class Session"))) as {
+const { serveSessions } = (await import(exampleModule("../examples/mcp/README", "class Session"))) as {
   readonly serveSessions: (
     system: ClusterSystem,
     listen: { host: string; port: number },

@@ -22,7 +22,7 @@ async function startCompiled(file: string, source: string) {
 
 /** Runs code together with the page's module. @returns how the process has ended, and what it has printed */
 async function runWithModule(name: string, test: string) {
-  const module = exampleModule("recipes/nestjs", "storeToken");
+  const module = exampleModule("recipes/frameworks", "storeToken");
   const source = withParameterTypes(readFileSync(module, "utf8")) + test;
   const program = await startCompiled(`${module}.${name}.mjs`, source);
   return [await program.exited, program.stdout + program.stderr];
@@ -30,7 +30,7 @@ async function runWithModule(name: string, test: string) {
 
 /** The examples share an import with the module. */
 const testOfPage = (marker: string) =>
-  readFileSync(exampleModule("recipes/nestjs", marker), "utf8").replace(/.*@nestjs\/common.*/, "");
+  readFileSync(exampleModule("recipes/frameworks", marker), "utf8").replace(/.*@nestjs\/common.*/, "");
 
 it.each(["createTestingModule", "SimulatedCluster"])(
   "the test with %s on the page on NestJS passes with the page's module, and leaves nothing open",

@@ -7,7 +7,7 @@ import { freePort } from "../harness/ports.ts";
 import type { NodeProcess } from "../harness/processes/node-process.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/start/quick-start.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/start/tutorial.md"), "utf8");
 const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
 
 /** Saves the first program of a page under its name, with free ports instead of those on the page. */

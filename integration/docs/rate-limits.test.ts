@@ -5,7 +5,7 @@ import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
 type Take = (customer: string) => Promise<number>;
 
-const { limitRequests } = (await import(exampleModule("recipes/rate-limits", "class Limit"))) as {
+const { limitRequests } = (await import(exampleModule("recipes/patterns", "class Limit"))) as {
   readonly limitRequests: (system: ClusterSystem) => Take;
 };
 

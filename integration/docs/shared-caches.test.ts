@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { exampleModule } from "./support/example-module.ts";
 import { MESSAGE_BYTES, simulatedNodes } from "./support/simulated-nodes.ts";
 
-const { sharedCache } = (await import(exampleModule("recipes/shared-caches", "class ClusterMessages"))) as {
+const { sharedCache } = (await import(exampleModule("recipes/patterns", "class ClusterMessages"))) as {
   readonly sharedCache: (system: ClusterSystem, onError: (error: unknown) => void) => Promise<Cacheable>;
 };
 

@@ -33,7 +33,7 @@ it("each complete program of the manual has the settings for two machines, or sa
 it.skipIf(!namespaces).each(["static:10.0.0.7:7337,10.0.0.8:7337", "mdns:orders-cluster"])(
   "the program of Discovery by URL forms a cluster on two machines with %s",
   async (DISCOVERY) => {
-    const program = exampleModule("discovery/by-url", "discoveryFromUrl");
+    const program = exampleModule("discovery/overview", "discoveryFromUrl");
     const network = await Ethernet.create(onTestFinished);
     const machines = [await network.addHost("10.0.0.7/24"), await network.addHost("10.0.0.8/24")];
     const nodes = machines.map((machine) => startWatched(program, machine, { DISCOVERY }));

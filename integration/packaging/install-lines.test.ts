@@ -82,7 +82,7 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
     async (adapter, test) => {
       test.skip(adapter === "consul" && !consul);
       const terminal = new Terminal(manager);
-      // As docs/reference/toolchains.md says: with Plug'n'Play, the `.mts` file does not start.
+      // As docs/start/installing.md says: with Plug'n'Play, the `.mts` file does not start.
       if (manager.name === "yarn-4") await terminal.type("yarn config set nodeLinker node-modules");
       const [names = []] = argumentsOf("npm install", README);
       expect(names).toEqual(["@rollcall/cluster", "@rollcall/static"]);

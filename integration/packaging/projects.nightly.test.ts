@@ -85,7 +85,7 @@ describe.concurrent("a CommonJS project", () => {
   it.each(["esm", "cjs"] as const)("runs as a bundle in the format %s, without node_modules", async (format) => {
     const folder = mkdtempSync(join(inject("home"), "bundle-"));
     const outfile = join(folder, format === "esm" ? "main.mjs" : "main.cjs");
-    const page = readFileSync(join(REPOSITORY, "docs/reference/toolchains.md"), "utf8");
+    const page = readFileSync(join(REPOSITORY, "docs/start/installing.md"), "utf8");
     const { warnings, metafile } = await build({
       entryPoints: [join(project.folder, "src/main.ts")],
       outfile,

@@ -13,15 +13,19 @@ describe("a link on the site", () => {
     ["index.md", "docs/start/concepts.md", "/start/concepts.md"],
     ["index.md", "docs/images/overview.svg", "images/overview.svg"],
     ["index.md", "adapters/consul/README.md", "/adapters/consul.md"],
-    ["advanced/leases.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
-    ["adapters/etcd.md", "../../docs/advanced/leases.md#in-a-cluster", "/advanced/leases.md#in-a-cluster"],
+    ["production/membership.md", "../../adapters/etcd/README.md#leases", "/adapters/etcd.md#leases"],
+    ["adapters/etcd.md", "../../docs/production/membership.md#in-a-cluster", "/production/membership.md#in-a-cluster"],
     ["adapters/kubernetes.md", "../dns/README.md", "/adapters/dns.md"],
-    ["storage/backups.md", "../../packages/cli/README.md#rollcall-store", "/packages/cli.md#rollcall-store"],
-    ["packages/cli.md", "../../docs/storage/backups.md", "/storage/backups.md"],
+    [
+      "storage/failures-and-backups.md",
+      "../../packages/cli/README.md#rollcall-store",
+      "/packages/cli.md#rollcall-store",
+    ],
+    ["packages/cli.md", "../../docs/storage/failures-and-backups.md", "/storage/failures-and-backups.md"],
     ["adapters/etcd.md", "../../README.md#adapters", "/index.md#adapters"],
     ["adapters/etcd.md", "#leases", "#leases"],
     ["adapters/etcd.md", "https://etcd.io/docs", "https://etcd.io/docs"],
-    ["advanced/leases.md", "../security.md#http", "../security.md#http"],
+    ["production/membership.md", "../security.md#http", "../security.md#http"],
   ])("from %s to %s is %s", (page, link, expected) => {
     expect(linkOnSite(link, page)).toBe(expected);
   });

@@ -16,12 +16,7 @@ it("the contents, and so the sidebar, list every page once", () => {
 });
 
 it.each(
-  pagesOf(
-    "../README.md",
-    "start/*.md",
-    "actors/which-kind.md",
-    "production/{checklist,backends,deploys,partitions}.md",
-  ),
+  pagesOf("../README.md", "start/*.md", "start/concepts.md", "production/{checklist,backends,deploys,partitions}.md"),
 )("%s does without the words of the internals", (page) => {
   const text = readFileSync(join(DOCS, page), "utf8").replaceAll(/\]\([^)]*\)|DNS records/g, "");
   expect(text.match(/\b(records?|tenures?|slots?|identity)\b/gi)).toBeNull();

@@ -9,14 +9,15 @@ import { REPOSITORY, SCOPE, workspacePackages } from "./workspace.ts";
 export async function generatedTables(read: (file: string) => string): Promise<{ file: string; text: string }[]> {
   const { conformance, errorCodes, metrics } = await tablesInCode();
   const pages: Record<string, (text: string, file: string) => string> = {
-    "docs/reference/error-codes.md": (text, file) =>
+    "docs/reference/codes.md": (text, file) =>
       Object.entries(errorCodes).reduce((page, [heading, codes]) => {
         const rows = new Map(Object.entries(codes).map(([code, meaning]) => [code, [meaning]]));
         return withPart(page, `\n## ${heading}\n`, "\n## ", (part) => withCells(`${file}, ${heading},`, part, rows));
       }, text),
     "docs/reference/metrics.md": (text, file) =>
       withPart(text, "\n### Nodes\n", "\n## ", (part) => withCells(file, part, metrics)),
-    "docs/reference/packages.md": (text, file) => withCells(file, text, dependencies()),
+    "docs/start/installing.md": (text, file) =>
+      withPart(text, "\n## Packages\n", "\n#", (part) => withCells(file, part, dependencies())),
     "packages/conformance/README.md": (text) =>
       Object.entries(conformance).reduce(
         (page, [mark, list]) => withPart(page, `<!-- ${mark} -->\n`, `<!-- /${mark} -->`, () => list),

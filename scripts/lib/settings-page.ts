@@ -16,7 +16,7 @@ const COMMONPLACE = /Options of \S+\.|Durations are milliseconds\./g;
 const ANCHORS = { discovery: "options", lease: "leases", store: "store" } as const;
 
 /** The page with the options that adapters share, as a README links to it. */
-const SHARED_PAGE = "../../docs/reference/discovery.md";
+const SHARED_PAGE = "../../docs/discovery/adapters.md";
 const FOR_TESTS = ["clock", "random"];
 const SHARED_TLS = ["ca", "cert", "key", "passphrase", "servername"];
 

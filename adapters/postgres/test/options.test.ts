@@ -15,7 +15,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { toPostgresError } from "../src/failures.js";
 import { checkOptions } from "../src/options.js";
 
-const REFERENCE = new URL("../../../docs/reference/adapters/postgres.md", import.meta.url);
+const REFERENCE = new URL("../../../adapters/postgres/README.md", import.meta.url);
 const SERVICE = { service: "orders" };
 
 /** The tables and indexes in SQL, as an administrator would type them. */

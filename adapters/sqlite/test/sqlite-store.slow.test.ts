@@ -101,7 +101,7 @@ describe("the file", () => {
     const database = connect();
     database.exec("CREATE TABLE orders (id); INSERT INTO orders VALUES (1); PRAGMA user_version = 7");
     await put(open(), '{"values":{"count":2}}', { collection: "shop/counter", key: "visits" });
-    const page = readFileSync(new URL("../../../docs/reference/adapters/sqlite.md", import.meta.url), "utf8");
+    const page = readFileSync(new URL("../../../adapters/sqlite/README.md", import.meta.url), "utf8");
     const queries = [...(page.match(/^SELECT .*/gm) ?? []), "SELECT * FROM orders, pragma_user_version"];
     const rows = queries.map((query) => database.prepare(query).all());
     expect(rows).toEqual([[{ key: "visits", count: 2 }], [], [{ id: 1, user_version: 7 }]]);

@@ -11,7 +11,7 @@ import { findNomad, startNomad } from "../../harness/servers/http/nomad.ts";
 const nomad = await findServer("nomad", findNomad);
 const namespaces = await findServer("network-namespaces", findNamespaces);
 
-const page = readFileSync(join(REPOSITORY, "docs/deploy/nomad.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/deploy/containers.md"), "utf8");
 const [template] = /template \{.*?\n\s*EOT\s*\}/s.exec(page) ?? [];
 
 it.skipIf(!nomad || !namespaces).each([
@@ -22,7 +22,7 @@ it.skipIf(!nomad || !namespaces).each([
   { timeout: 300_000 },
   async (family, address) => {
     const reports = temporaryFolder("nomad-page", onTestFinished);
-    const example = exampleModule("deploy/nomad", "NOMAD_TASK_DIR");
+    const example = exampleModule("deploy/containers", "NOMAD_TASK_DIR");
     const program = example.replace(/\.ts$/, "-task.ts");
     writeFileSync(
       program,

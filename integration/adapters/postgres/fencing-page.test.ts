@@ -17,7 +17,7 @@ interface Auctions {
 type Query = (sql: string, values: unknown[]) => Promise<pg.QueryResult>;
 
 const PROGRAM = fileURLToPath(new URL("../../docs/programs/fenced-auctions.ts", import.meta.url));
-const page = exampleModule("advanced/leases", "class Auction");
+const page = exampleModule("production/membership", "class Auction");
 const { hostAuctions } = (await import(page)) as {
   readonly hostAuctions: (system: ClusterSystem, pool: { query: Query }) => Auctions;
 };
@@ -30,7 +30,7 @@ describe.skipIf(postgres === undefined)("the code of the page on fencing, with P
     server = await PostgresServer.start(postgres as Postgres);
     pool = new pg.Pool({ connectionString: server.url() });
     const [, table = ""] =
-      /```sql\n(.*?)```/s.exec(readFileSync(`${REPOSITORY}/docs/advanced/leases.md`, "utf8")) ?? [];
+      /```sql\n(.*?)```/s.exec(readFileSync(`${REPOSITORY}/docs/production/membership.md`, "utf8")) ?? [];
     await pool.query(table);
   });
   afterAll(async () => {

@@ -4,7 +4,7 @@ import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { REPOSITORY } from "../../../scripts/lib/workspace.ts";
 
-const PAGE = readFileSync(join(REPOSITORY, "docs/storage/backups.md"), "utf8");
+const PAGE = readFileSync(join(REPOSITORY, "docs/storage/failures-and-backups.md"), "utf8");
 const PROGRAM = join(REPOSITORY, "packages/cli/dist/bin.js");
 
 export interface Shell {

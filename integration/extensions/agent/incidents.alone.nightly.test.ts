@@ -1,4 +1,4 @@
-/** Prints the figures of "Tasks" in docs/evidence/faults.md. */
+/** Prints the figures of "Tasks" in docs/reference/measurements.md. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";

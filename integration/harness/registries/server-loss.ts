@@ -1,4 +1,4 @@
-/** One row of the table in docs/evidence/faults.md: a registry of three servers loses one of them, or its quorum. */
+/** One row of the table in docs/reference/measurements.md: a registry of three servers loses one of them, or its quorum. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { Announcer, ServiceDiscovery, ServiceInstance } from "@rollcall/core";
 import type { DefinedLease } from "@rollcall/core/lease";

@@ -13,13 +13,13 @@ declare class Room extends DistributedActor.with("post", "end", "follow") {
   follow(from: number): AsyncGenerator<[number, unknown]>;
 }
 
-const { limitRequests } = (await import(exampleModule("recipes/rate-limits", "class Limit"))) as {
+const { limitRequests } = (await import(exampleModule("recipes/patterns", "class Limit"))) as {
   readonly limitRequests: (system: ClusterSystem) => (customer: string) => Promise<number>;
 };
-const { sharedCache } = (await import(exampleModule("recipes/shared-caches", "class ClusterMessages"))) as {
+const { sharedCache } = (await import(exampleModule("recipes/patterns", "class ClusterMessages"))) as {
   readonly sharedCache: (system: ClusterSystem, onError: (error: unknown) => void) => Promise<Cacheable>;
 };
-const chat = (await import(exampleModule("recipes/chat", "class Room"))) as { readonly Room: typeof Room };
+const chat = (await import(exampleModule("../examples/chat/README", "class Room"))) as { readonly Room: typeof Room };
 
 const NAMES = Array.from({ length: 8 }, (_, at) => `name-${at}`);
 /** A browser waits so long before it opens a broken event stream again. */

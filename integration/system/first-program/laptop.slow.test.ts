@@ -8,7 +8,7 @@ import { run } from "../../harness/servers/run.ts";
 import { startWatched, untilWhole, viewOf, type Watched } from "./support/watched.ts";
 
 const namespaces = await findServer("network-namespaces", findNamespaces);
-const WITH_RESTART = exampleModule("production/shutdown", "restart: run");
+const WITH_RESTART = exampleModule("production/deploys", "restart: run");
 const SUPERVISED = exampleModule("../adapters/mdns/README", "gracefulShutdown");
 /** The default of `settings.node.hostTimeoutMs`. */
 const HOST_TIMEOUT_MS = 15_000;

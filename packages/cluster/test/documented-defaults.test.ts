@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { Simulation } from "../../testkit/test/support/simulation.js";
 import { defaultSettings } from "../src/setting-rules.js";
 
-const PAGE = readFileSync(new URL("../../../docs/reference/configuration.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/reference/settings.md", import.meta.url), "utf8");
 
 /** The reference describes these defaults in words, so a program cannot copy them. */
 const IN_WORDS = ["join.backoff", "node.bindHost", "node.bindPort"];

@@ -27,7 +27,7 @@ describe("README of join", () => {
   });
 
   it("the page on dependency injection lists each token", () => {
-    const page = readFileSync(new URL("../../../docs/discovery/dependency-injection.md", import.meta.url), "utf8");
+    const page = readFileSync(new URL("../../../docs/discovery/join-scheduler.md", import.meta.url), "utf8");
     const listed = [...page.matchAll(/^\| (`.+?`) \|/gm)].flatMap(([, cell = ""]) => cell.match(/\w+/g));
     expect(listed.sort()).toEqual(Object.keys(JOIN_TOKENS).sort());
   });

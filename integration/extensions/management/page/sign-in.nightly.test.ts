@@ -83,7 +83,7 @@ describe.skipIf(chromium === undefined)("the form for the token", () => {
     await takePicture(page, "sign-in-no-token");
   });
 
-  it.each(["production/management.md", "recipes/fastify-and-hono.md"])(
+  it.each(["production/monitoring.md", "recipes/frameworks.md"])(
     "opens at /cluster without a slash, with the routes for Fastify in %s",
     async (file) => {
       const manual = readFileSync(join(REPOSITORY, "docs", file), "utf8");

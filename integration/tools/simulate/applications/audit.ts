@@ -3,7 +3,7 @@ import type { MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { APPLICATION_RULES as RULES } from "./rules.ts";
 import { type Call, chainOf, type Host } from "./work.ts";
 
-// These times follow docs/production/shutdown.md. They are not imported, so that a fault in the code cannot move them.
+// These times follow docs/production/deploys.md. They are not imported, so that a fault in the code cannot move them.
 /** The least time that `system.shutdown()` gives to calls and hooks. */
 const SHUTDOWN_MS = 10_000;
 /** The share of a limited leave that calls and hooks get. */

@@ -54,7 +54,7 @@ async function play({ check, seed }: Task, onTrace?: (line: string) => void, pro
   world.isOver = true;
   if (!(await steps.recover())) return played();
   world.tell("the cluster rests");
-  // A send that four faults in a row have interrupted pauses for up to 192 s: see docs/storage/alarms.md.
+  // A send that four faults in a row have interrupted pauses for up to 192 s: see docs/storage/alarms-and-tasks.md.
   const restMs = Math.max(RECEIPTS_MS, stored.backoffsEndAt() - clock.wallTime()) + PATIENCE_MS;
   for (const until = world.now + restMs; world.now < until && audit.leftovers().length > 0;) await clock.advance(5_000);
   audit.checkAtRest();

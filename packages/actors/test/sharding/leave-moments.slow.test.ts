@@ -124,7 +124,7 @@ describe("a node that leaves", () => {
 });
 
 it("the manual prints the moments of a leave", () => {
-  const page = readFileSync(new URL("../../../../docs/reference/leave-limits.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../../docs/production/deploys.md", import.meta.url), "utf8");
   const handover = (part: moments.LeavePart) =>
     moments.handoverMoments({ ...part, stepMs: defaultSettings().leave.stepTimeoutMs, progressAt: 0, latest: 120_000 });
   const rows: Record<string, (part: moments.LeavePart) => number> = {

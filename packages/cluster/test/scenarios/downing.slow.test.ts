@@ -46,7 +46,7 @@ function survivors(systems: readonly ClusterSystem[]): string {
 }
 
 describe("the page about downing", () => {
-  const page = readFileSync(new URL("../../../../docs/reference/strategies.md", import.meta.url), "utf8");
+  const page = readFileSync(new URL("../../../../docs/discovery/without-a-backend.md", import.meta.url), "utf8");
   const table = page.split(/^#+ /m).find((text) => text.startsWith("Which side survives\n")) ?? "";
   const rows = [...table.matchAll(/^\| `([^`]+)` \| (.+) \|$/gm)].flatMap(([, situation = "", cells = ""]) => {
     const [nodes = "", event] = situation.split(": ");

@@ -9,7 +9,7 @@ import { ManagedCluster } from "../support/world.js";
 const finding = (code: FindingCode): Finding => ({ code, severity: "warning", what: "", todo: "" });
 
 it("the reference lists each code of a finding, and no other", async () => {
-  const page = await readFile(new URL("../../../../docs/reference/finding-codes.md", import.meta.url), "utf8");
+  const page = await readFile(new URL("../../../../docs/reference/codes.md", import.meta.url), "utf8");
   expect(page.match(/(?<=^\| `)\w+/gm)?.sort()).toEqual(FINDING_CODES.toSorted());
 });
 

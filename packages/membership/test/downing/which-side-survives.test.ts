@@ -11,7 +11,7 @@ import {
 } from "../../src/downing/index.js";
 import { inSituation } from "./support/situation.js";
 
-const page = readFileSync(new URL("../../../../docs/reference/strategies.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../../docs/discovery/without-a-backend.md", import.meta.url), "utf8");
 
 /** The rows of the table below a heading of the page, as arrays of cells, without the header. */
 function table(heading: string): string[][] {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-const guide = readFileSync(new URL("../../../../../docs/reference/finding-codes.md", import.meta.url), "utf8");
+const guide = readFileSync(new URL("../../../../../docs/reference/codes.md", import.meta.url), "utf8");
 
 /** The findings that the table of incidents quotes. */
 export function quotedFor(incident: string): string[] {

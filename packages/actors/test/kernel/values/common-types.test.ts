@@ -6,7 +6,7 @@ import { ObjectId } from "mongodb";
 import { describe, expect, it } from "vitest";
 import { diagnosedWorld } from "../../support/diagnosed-world.js";
 
-const manual = readFileSync(new URL("../../../../../docs/actors/arguments.md", import.meta.url), "utf8");
+const manual = readFileSync(new URL("../../../../../docs/actors/basics.md", import.meta.url), "utf8");
 
 /** Runs a line of a message as the program would. */
 function typeOf(line: string): WireType {

@@ -15,7 +15,7 @@ const borrowed = ({ job }: Program, step: Step) =>
 
 interface Exception {
   readonly rules: readonly Rule[];
-  /** In `docs/reference/concurrent-code.md`. */
+  /** In `docs/storage/values.md`. */
   readonly says: string;
   readonly applies: (program: Program) => boolean;
 }
@@ -113,6 +113,6 @@ describe.for(BESIDES)("beside a method that writes, awaits and %s", (beside) => 
 });
 
 it.for(EXCEPTIONS)("the manual states the exception $says", ({ says }) => {
-  const text = readFileSync(new URL("../../../../../docs/reference/concurrent-code.md", import.meta.url), "utf8");
+  const text = readFileSync(new URL("../../../../../docs/storage/values.md", import.meta.url), "utf8");
   expect(text.replaceAll(/\s+/g, " ")).toContain(says);
 });
