@@ -1,5 +1,5 @@
 /**
- * `npm run docs:reference`: writes the page on configuration, and the option tables in the adapters' READMEs, from the
+ * `npm run docs:reference`: writes the page on settings, and the option tables in the adapters' READMEs, from the
  * types of the settings; and the tables of other pages that repeat the code. With `--check` it writes nothing, and
  * fails if a file is out of date.
  */
@@ -22,6 +22,11 @@ const fileOf = (specifier: string): string => {
 
 using reader = new SettingsReader(writeSourceProject(join(REPOSITORY, ".cache/reference"), modules));
 const settings = reader.settings(fileOf("@rollcall/cluster"), "ClusterSettings");
+const host = {
+  entities: reader.options(fileOf("@rollcall/entities"), "EntitySpec", ["actor"]),
+  singletons: reader.options(fileOf("@rollcall/cluster/actors"), "SingletonOptions", ["actor"]),
+  workers: reader.options(fileOf("@rollcall/entities"), "WorkerSpec", ["actor"]),
+};
 const adapters = packages
   .filter(({ isAdapter }) => isAdapter)
   .map((adapter) => ({
@@ -33,7 +38,7 @@ const adapters = packages
   }));
 const read = (file: string) => (existsSync(join(REPOSITORY, file)) ? readFileSync(join(REPOSITORY, file), "utf8") : "");
 const outdated = [
-  { file: PAGE, text: settingsPage(settings, adapters) },
+  { file: PAGE, text: settingsPage(settings, host, adapters) },
   ...adapters.map((adapter) => ({ file: adapter.readme, text: withOptions(read(adapter.readme), adapter) })),
   ...(await generatedTables(read)),
 ].filter(({ file, text }) => read(file) !== text);

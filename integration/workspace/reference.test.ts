@@ -33,6 +33,24 @@ export interface Settings extends Shared {
     /** The port. Default 7337. */
     port: number;
   };
+  /** How changes spread. */
+  gossip: {
+    /** The pause. Default 1,000. */
+    intervalMs: number;
+  };
+}
+export interface EntityOptions {
+  readonly actor: object;
+  /**
+   * The idle time. Default 120,000. Calls restart it.
+   *
+   * Details.
+   */
+  readonly idleMs?: number;
+}
+export interface WorkerOptions extends EntityOptions {
+  /** How many run. */
+  readonly count?: number;
 }
 export interface Options {
   /** The service. */
@@ -74,15 +92,35 @@ function read(): { page: string; adapter: Adapter; problems: readonly string[] }
   using reader = new SettingsReader(join(fixture.root, "tsconfig.json"));
   const file = join(fixture.root, "index.ts");
   const adapter = { name: "some", readme: "adapters/some/README.md", factories: reader.functions(file, /^some/) };
-  return { page: settingsPage(reader.settings(file, "Settings"), [adapter]), adapter, problems: reader.problems };
+  const host = {
+    entities: reader.options(file, "EntityOptions", ["actor"]),
+    singletons: [],
+    workers: reader.options(file, "WorkerOptions", ["actor"]),
+  };
+  return { page: settingsPage(reader.settings(file, "Settings"), host, [adapter]), adapter, problems: reader.problems };
 }
 
-describe("the page on configuration", () => {
+describe("the page on settings", () => {
   it("has a row for each setting, inherited ones included, and a table for each object", () => {
     const { page } = read();
     expect(page).toContain("| `announce` | `boolean` | `true` | Declared in another file. |");
     expect(page).toContain("### `node`\n\nWhere it listens.\n\n| name |");
     expect(page).toContain("| `port` | `number` | 7337 | The port. |");
+  });
+
+  it("has the tuning settings apart, and says that they may change", () => {
+    const [usual, tuning] = read().page.split("\n## Tuning settings\n");
+    expect(usual).not.toContain("`gossip`");
+    expect(tuning).toMatch(/may change in any release.*### `gossip`/s);
+  });
+
+  it("has one row for each option of host, under the kinds that take it", () => {
+    const [, shared, own] = read().page.split(/### For (?:entities and workers|workers)\n/);
+    expect(shared?.match(/^\| `.*/gm)).toEqual([
+      "| `idleMs` | `number` | 120,000 | The idle time. Calls restart it. |",
+    ]);
+    expect(own).toContain("| `count` | `number` | none | How many run. |");
+    expect(own).not.toContain("`idleMs`");
   });
 
   it("shows alternatives, angle brackets and braces as text", () => {

@@ -61,9 +61,22 @@ export class SettingsReader implements Disposable {
 
   /** The settings of an exported type that is complete: every setting has a default, which its docstring names. */
   settings(file: string, name: string): SettingsObject {
-    const found = this.#exports(file).find((declaration) => declaration.name === name);
-    if (found === undefined) throw new Error(`${file} exports no ${name}.`);
+    const found = this.#export(file, name);
     return this.#object(found, this.#checker.getDeclaredTypeOfSymbol(found), { name, isComplete: true });
+  }
+
+  /**
+   * The options of an exported type, each with the first paragraph of its docstring.
+   *
+   * @param omitted options that get no row
+   */
+  options(file: string, name: string, omitted: readonly string[]): Setting[] {
+    const type = this.#checker.getDeclaredTypeOfSymbol(this.#export(file, name));
+    return this.#checker
+      .getPropertiesOfType(type)
+      .filter((property) => !omitted.includes(property.name))
+      .map((property) => this.#summary(property))
+      .sort((a, b) => a.name.localeCompare(b.name, "en"));
   }
 
   /** The exported functions whose names match, with the options that callers pass. */
@@ -75,6 +88,12 @@ export class SettingsReader implements Disposable {
 
   [Symbol.dispose](): void {
     this.#api.close();
+  }
+
+  #export(file: string, name: string): Declaration {
+    const found = this.#exports(file).find((declaration) => declaration.name === name);
+    if (found === undefined) throw new Error(`${file} exports no ${name}.`);
+    return found;
   }
 
   #exports(file: string): Declaration[] {
@@ -146,6 +165,22 @@ export class SettingsReader implements Disposable {
     }
     const type = this.#typeText(property);
     return { name: property.name, type, isRequired, text, default: fallback };
+  }
+
+  /** An option by the first paragraph of its docstring, in which further sentences may follow the default. */
+  #summary(property: Declaration): Setting {
+    const [paragraph = ""] = property.getDocumentationComment(this.#checker).split(/\n\s*\n/);
+    const text = inOneLine(paragraph);
+    if (text === "") this.problems.push(`The option ${property.name} has no docstring.`);
+    const [sentence = "", fallback = "none"] = /(?:^| )Default:? (.+?)\.(?= [A-Z]|$)/.exec(text) ?? [];
+    const { name } = property;
+    return {
+      name,
+      type: this.#typeText(property),
+      isRequired: false,
+      text: text.replace(sentence, ""),
+      default: fallback,
+    };
   }
 
   /** As written: the compiler would spell out types of Node.js, and sort alternatives in an order of its own. */

@@ -13,7 +13,7 @@ const SIMULATED = ["logger", "node.host", "node.port"];
 
 /** The cells of the column "default", by the paths of their settings. TLS is off by default, so it has no options. */
 function documented(): [path: string, cell: string][] {
-  return PAGE.slice(0, PAGE.indexOf("\n## Adapters"))
+  return PAGE.replace(/\n## Options of `host`\n.*\n## Tuning settings\n/s, "")
     .split("\n### ")
     .flatMap((section) => {
       const group = /^`(\w+)`/.exec(section)?.[1];
