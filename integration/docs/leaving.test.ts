@@ -10,11 +10,11 @@ import { freePort } from "../harness/ports.ts";
 import type { NodeProcess } from "../harness/processes/node-process.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 
-/** Runs the first example of the page. @param more code that runs after it */
+/** Runs the example of the section on the shutdown. @param more code that runs after it */
 async function start(more = ""): Promise<{ program: NodeProcess; http: number }> {
   const page = readFileSync(join(REPOSITORY, "docs/production/deploys.md"), "utf8");
   const [port, http] = [await freePort(), await freePort()];
-  const [example] = examplesIn(page);
+  const example = examplesIn(page).find(({ code }) => code.includes("gracefulShutdown(starting"));
   const code = (example?.code ?? "")
     .replace(
       'start("orders")',
