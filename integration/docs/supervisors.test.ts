@@ -72,22 +72,21 @@ describe.skipIf(!which("curl"))("the unit's ExecStartPost", () => {
   });
 });
 
-it.each(["deploy/containers.md", "deploy/containers.md"])(
-  "the health checks in %s ask the node, and no proxy",
-  async (page) => {
-    const checks = [...read(page).matchAll(/\["CMD", "node", .*\]/g)].map(([check]) => JSON.parse(check) as string[]);
-    expect(checks).not.toEqual([]);
-    const env = await proxyVariables();
-    for (const [, , ...args] of checks) {
-      const exitCodeAt = async (port: number) => {
-        const command = [process.execPath, ...args.map((each) => each.replace(":8080/", `:${port}/`))];
-        return (await new Child(command, { env, onEnd: onTestFinished }).exited).code;
-      };
-      expect(await exitCodeAt((await serve(() => 200)).port)).toBe(0);
-      expect(await exitCodeAt((await serve(() => 503)).port)).toBe(1);
-    }
-  },
-);
+it("the health checks of the page on containers ask the node, and no proxy", async () => {
+  const checks = [...read("deploy/containers.md").matchAll(/\["CMD", "node", .*\]/g)].map(
+    ([check]) => JSON.parse(check) as string[],
+  );
+  expect(checks).not.toEqual([]);
+  const env = await proxyVariables();
+  for (const [, , ...args] of checks) {
+    const exitCodeAt = async (port: number) => {
+      const command = [process.execPath, ...args.map((each) => each.replace(":8080/", `:${port}/`))];
+      return (await new Child(command, { env, onEnd: onTestFinished }).exited).code;
+    };
+    expect(await exitCodeAt((await serve(() => 200)).port)).toBe(0);
+    expect(await exitCodeAt((await serve(() => 503)).port)).toBe(1);
+  }
+});
 
 // Only `always` and `unless-stopped` apply when Docker itself starts:
 // https://docs.docker.com/engine/containers/start-containers-automatically/

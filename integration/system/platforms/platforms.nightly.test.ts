@@ -23,12 +23,14 @@ const NAME_SERVER = "127.0.0.11";
 const PATIENTLY = { timeout: 90_000, interval: 100 };
 
 function read(page: string): string {
-  const [name, heading] = page.split("#");
-  const text = readFileSync(join(REPOSITORY, `docs/deploy/${name}.md`), "utf8");
-  if (heading === undefined) return text;
-  const section = text.split(/^## /m).find((each) => each.startsWith(`${heading}\n`));
-  if (section === undefined) throw new Error(`${name}.md has no section ${heading}.`);
-  return section;
+  const [name, ...headings] = page.split("#");
+  let text = readFileSync(join(REPOSITORY, `docs/deploy/${name}.md`), "utf8");
+  for (const [depth, heading] of headings.entries()) {
+    const section = text.split(`\n${"#".repeat(depth + 2)} `).find((each) => each.startsWith(`${heading}\n`));
+    if (section === undefined) throw new Error(`${name}.md has no section ${heading}.`);
+    text = section;
+  }
+  return text;
 }
 
 /** The program with or without a backend, and what the page of a platform adds. */
@@ -37,7 +39,7 @@ function programOf({ database, marker = "", page }: Layout): string {
     (name) => examplesIn(read(name))[0]?.code,
   );
   if (!database) return `${examplesIn(read(page)).find(({ code }) => code.includes(marker))?.code}\n${withoutBackend}`;
-  const settings = /^```ts fragment\n([\s\S]*?)^```/m.exec(read(page.replace(/#.*/, "")))?.[1];
+  const settings = /^```ts fragment\n([\s\S]*?)^```/m.exec(read(page.split("#", 2).join("#")))?.[1];
   if (!settings?.includes("settings.backend")) throw new Error(`${page} does not begin with a backend.`);
   return withBackend.replace(/settings\.backend = .*/, () => settings);
 }

@@ -24,7 +24,7 @@ export interface Instance {
 
 export interface Layout {
   readonly name: string;
-  /** The name of a guide, and after a `#` the heading of its section, if the guide has several platforms. */
+  /** The name of a guide. If the guide has several platforms, the headings of the section and subsection follow, each after a `#`. */
   readonly page: string;
   /** A text that only this layout's example on the page has. */
   readonly marker?: string;
@@ -65,7 +65,7 @@ async function behindMapping(place: Place, machineAddress: string, hostPort: num
 const WITHOUT_BACKEND: readonly Layout[] = [
   {
     name: "Docker Compose",
-    page: "docker#Compose",
+    page: "containers#Docker#Compose",
     rules: ["listed"],
     grace: /stop_grace_period: (\d+)s/,
     async instance(place, n) {
@@ -76,7 +76,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Docker Swarm",
-    page: "docker#Swarm",
+    page: "containers#Docker#Swarm",
     rules: ["listed", "route"],
     listsHealthy: true,
     grace: /stop_grace_period: (\d+)s/,
@@ -90,7 +90,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "ECS with awsvpc",
-    page: "ecs",
+    page: "containers#Amazon ECS",
     marker: 'type: "A"',
     rules: ["listed", "route", "only"],
     listsHealthy: true,
@@ -103,7 +103,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "ECS with bridge",
-    page: "ecs",
+    page: "containers#Amazon ECS",
     marker: "ECS_CONTAINER_METADATA_FILE",
     rules: ["discovery"],
     listsHealthy: true,
@@ -125,7 +125,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Fly.io",
-    page: "hosting#Fly.io",
+    page: "containers#Fly.io, Railway and Render#Fly.io",
     rules: ["environment"],
     grace: /kill_timeout = (\d+)/,
     async instance(place, n) {
@@ -140,7 +140,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Railway",
-    page: "hosting#Railway",
+    page: "containers#Fly.io, Railway and Render#Railway",
     rules: ["route"],
     grace: /drainingSeconds: (\d+)/,
     async instance(place, n) {
@@ -156,7 +156,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Render",
-    page: "hosting#Render",
+    page: "containers#Fly.io, Railway and Render#Render",
     rules: ["listed", "route", "only"],
     listsHealthy: true,
     grace: /maxShutdownDelaySeconds: (\d+)/,
@@ -173,7 +173,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Nomad",
-    page: "nomad",
+    page: "containers#Nomad",
     rules: ["discovery"],
     grace: /kill_timeout = "(\d+)s"/,
     async instance(place, n) {
