@@ -10,7 +10,8 @@ const finding = (code: FindingCode): Finding => ({ code, severity: "warning", wh
 
 it("the reference lists each code of a finding, and no other", async () => {
   const page = await readFile(new URL("../../../../docs/reference/codes.md", import.meta.url), "utf8");
-  expect(page.match(/(?<=^\| `)\w+/gm)?.sort()).toEqual(FINDING_CODES.toSorted());
+  const section = page.split(/^## /m).find((text) => text.startsWith("Finding codes\n"));
+  expect(section?.match(/(?<=^\| \[?`)\w+/gm)?.sort()).toEqual(FINDING_CODES.toSorted());
 });
 
 it("a finding that stands for others keeps their codes", () => {
