@@ -34,24 +34,33 @@ describe("the description in package.json", () => {
   });
 });
 
-describe("the README", () => {
-  it.each<[string, OptionSpecs]>([
+describe("the help, to which the README leaves the options", () => {
+  const commands: [string, OptionSpecs][] = [
     ["demo", DEMO_OPTIONS],
     ["discover", DISCOVER_OPTIONS],
-    ["members", Object.assign({}, LIVE_OPTIONS, ...Object.values(OWN_OPTIONS))],
-    ["store", Object.assign({}, ...Object.values(STORE_OPTIONS))],
+    ...Object.entries(OWN_OPTIONS).map(([name, own]): [string, OptionSpecs] => [name, { ...own, ...LIVE_OPTIONS }]),
+    ...Object.entries(STORE_OPTIONS).map(([name, own]): [string, OptionSpecs] => [`store ${name}`, own]),
     ["certs", CERTS_OPTIONS],
-  ])("documents every option of rollcall %s as the command line accepts it", (command, specs) => {
-    const heading = command === "members" ? "Commands for a running cluster" : `\`rollcall ${command}\``;
-    const section = readme.split(/^## /m).find((text) => text.startsWith(heading)) ?? "";
-    const documented = [...section.matchAll(/^\| (?:`(-\w)`, )?`--([\w-]+)(?: ([^`]+))?` \|/gm)].map(
-      ([, short, name, value]) => ({ short, name, value: value?.replaceAll("\\", "") }),
-    );
+  ];
+
+  it.each(commands)("explains every option of rollcall %s as the command line accepts it", async (command, specs) => {
+    const terminal = new MemoryTerminal();
+    await runProgram([...command.split(" "), "--help"], terminal);
+    const documented = [...terminal.out.matchAll(/^ +(?:(-\w), )?--([\w-]+)(?: (\S+))? {2,}\S/gm)]
+      .map(([, short, name, value]) => ({ short, name, value }))
+      .filter(({ name }) => name !== "help");
     const options = Object.entries(specs).map(([name, spec]) => ({
       short: spec.short === undefined ? undefined : `-${spec.short}`,
       name,
       value: spec.value,
     }));
     expect(documented).toEqual(options);
+  });
+
+  it("has every option that the README names", () => {
+    const existing = commands.flatMap(([, specs]) => Object.keys(specs));
+    const named = readme.match(/(?<=`[^`\n]*--)[a-z][\w-]*(?=[^`\n]*`)/g) ?? [];
+    expect(named).toContain("wait");
+    expect(named.filter((name) => ![...existing, "help", "global"].includes(name))).toEqual([]);
   });
 });
