@@ -125,7 +125,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Fly.io",
-    page: "containers#Fly.io, Railway and Render#Fly.io",
+    page: "containers#Hosted platforms#Fly.io",
     rules: ["environment"],
     grace: /kill_timeout = (\d+)/,
     async instance(place, n) {
@@ -140,7 +140,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Railway",
-    page: "containers#Fly.io, Railway and Render#Railway",
+    page: "containers#Hosted platforms#Railway",
     rules: ["route"],
     grace: /drainingSeconds: (\d+)/,
     async instance(place, n) {
@@ -156,7 +156,7 @@ const WITHOUT_BACKEND: readonly Layout[] = [
   },
   {
     name: "Render",
-    page: "containers#Fly.io, Railway and Render#Render",
+    page: "containers#Hosted platforms#Render",
     rules: ["listed", "route", "only"],
     listsHealthy: true,
     grace: /maxShutdownDelaySeconds: (\d+)/,
