@@ -27,9 +27,9 @@ it("a package that imports the internals of another one shares its version", () 
   expect(outside.filter((file) => /"@rollcall\/[^"]+\/internal"/.test(read(file)))).toEqual([]);
 });
 
-it("only commands install a cluster of their own, and libraries use the cluster of the program", () => {
+it("only the command installs a cluster of its own, and libraries use the cluster of the program", () => {
   const installing = workspacePackages().filter(({ manifest }) => manifest.dependencies?.["@rollcall/cluster"]);
-  expect(installing.map(({ shortName }) => shortName)).toEqual(["cli", "demo"]);
+  expect(installing.map(({ shortName }) => shortName)).toEqual(["cli"]);
 });
 
 it("core is no peer dependency, because pnpm and Yarn would then supply the program's core even if it is too old", () => {

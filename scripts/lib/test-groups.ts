@@ -117,7 +117,6 @@ const ON_THE_BUILD = [
   "packages/cluster/test/processes.",
   "packages/conformance/",
   "packages/create-discovery/",
-  "packages/demo/",
   "packages/management/",
 ];
 

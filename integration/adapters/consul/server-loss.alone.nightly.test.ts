@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { consulDiscovery, consulLease } from "@rollcall/consul";
 import { describe, expect, it } from "vitest";
-import { consulConfiguration } from "../../../packages/demo/src/registry/launch.ts";
+import { consulConfiguration } from "../../../packages/cli/src/demo/registry/launch.ts";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { type Cleanup, temporaryFolder } from "../../harness/cleanup.ts";
 import { addressOf, findFaultyNetworks, Site } from "../../harness/network/site.ts";

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { nameServerArguments, nameServerConfiguration } from "../../../packages/demo/src/registry/launch.ts";
+import { nameServerArguments, nameServerConfiguration } from "../../../packages/cli/src/demo/registry/launch.ts";
 import {
   BROKEN_ZONE,
   type Change,

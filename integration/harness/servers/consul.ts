@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { consulConfiguration } from "../../../packages/demo/src/registry/launch.ts";
+import { consulConfiguration } from "../../../packages/cli/src/demo/registry/launch.ts";
 import { freePort } from "../ports.ts";
 import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
 import { answers, ServerProcess } from "./server-process.ts";

@@ -1,4 +1,4 @@
-import { etcdArguments } from "../../../packages/demo/src/registry/launch.ts";
+import { etcdArguments } from "../../../packages/cli/src/demo/registry/launch.ts";
 import { freePort } from "../ports.ts";
 import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
 import { answers, ServerProcess } from "./server-process.ts";

@@ -2,7 +2,7 @@ import { generateKeyPairSync, sign } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { get } from "node:https";
 import { join } from "node:path";
-import { apiServerArguments, ISSUER } from "../../../packages/demo/src/registry/launch.ts";
+import { apiServerArguments, ISSUER } from "../../../packages/cli/src/demo/registry/launch.ts";
 import type { CertificateFiles } from "../certificates.ts";
 import { freePort } from "../ports.ts";
 import type { EtcdServer } from "./etcd.ts";

@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { delimiter } from "node:path";
 import { promisify } from "node:util";
-import { onPath } from "../../../packages/demo/src/registry/launch.ts";
+import { onPath } from "../../../packages/cli/src/demo/registry/launch.ts";
 
 const exec = promisify(execFile);
 

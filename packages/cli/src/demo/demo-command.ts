@@ -1,11 +1,12 @@
-import type { DemoHost } from "@rollcall/demo/internal";
-import { runDemo, runRooms } from "@rollcall/demo/internal";
 import { quoted } from "../command-line/arguments.js";
 import { type Command, UsageError } from "../command-line/command.js";
 import { formatExplanation } from "../explain/format-explanation.js";
 import { Interruption } from "../terminal/interruption.js";
 import { paletteFor } from "../terminal/terminal.js";
-import { DEMO_OPTIONS, readDemoOptions, readRoomsOptions } from "./demo-options.js";
+import type { DemoHost } from "./demo-host.js";
+import { DEMO_OPTIONS, readDemoOptions, readRoomsOptions } from "./read-options.js";
+import { runDemo } from "./run-demo.js";
+import { runRooms } from "./run-rooms.js";
 
 export const demoCommand: Command = {
   description: `Starts processes that do not know each other's addresses, and prints what each node sees.

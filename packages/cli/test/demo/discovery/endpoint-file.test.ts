@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { addLine, removeLine } from "../../src/discovery/endpoint-file.js";
+import { addLine, removeLine } from "../../../src/demo/discovery/endpoint-file.js";
 
 let folder: string;
 let file: string;

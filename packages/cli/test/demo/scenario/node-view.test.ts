@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { MemberReport } from "../../src/node/messages.js";
-import { NodeView } from "../../src/scenario/node-view.js";
+import type { MemberReport } from "../../../src/demo/node/messages.js";
+import { NodeView } from "../../../src/demo/scenario/node-view.js";
 
 const [SELF, PEER] = ["127.0.0.1:1001", "127.0.0.1:1002"] as const;
 const member = (address: string, status: MemberReport["status"]): MemberReport => {

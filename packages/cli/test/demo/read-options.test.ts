@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { readDemoOptions, readRoomsOptions } from "../../src/demo/demo-options.js";
+import { readDemoOptions, readRoomsOptions } from "../../src/demo/read-options.js";
 
 describe("readDemoOptions", () => {
   it("fills in the defaults", () => {

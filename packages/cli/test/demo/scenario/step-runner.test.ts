@@ -1,8 +1,8 @@
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
-import type { DemoEvent } from "../../src/output/demo-event.js";
-import { NodeView } from "../../src/scenario/node-view.js";
-import { type Step, StepRunner } from "../../src/scenario/step-runner.js";
+import type { DemoEvent } from "../../../src/demo/output/demo-event.js";
+import { NodeView } from "../../../src/demo/scenario/node-view.js";
+import { type Step, StepRunner } from "../../../src/demo/scenario/step-runner.js";
 
 /** A step runner whose processes the test controls. */
 class Fixture {

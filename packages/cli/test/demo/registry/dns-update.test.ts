@@ -2,7 +2,7 @@ import { createSocket } from "node:dgram";
 import type { AddressInfo } from "node:net";
 import { decode } from "dns-packet";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { updateZone } from "../../src/registry/dns-update.js";
+import { updateZone } from "../../../src/demo/registry/dns-update.js";
 
 const updates = [
   { name: "_rollcall._tcp.x.demo.test", service: { port: 7337, target: "node-7337.demo.test" } },

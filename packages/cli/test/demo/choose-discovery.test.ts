@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { chooseDiscovery } from "../src/choose-discovery.js";
-import { removeFolder } from "../src/discovery/discovery-plan.js";
+import { chooseDiscovery } from "../../src/demo/choose-discovery.js";
+import { removeFolder } from "../../src/demo/discovery/discovery-plan.js";
 
 const works = async () => ({ port: 50_123 });
 const fails = async () => {

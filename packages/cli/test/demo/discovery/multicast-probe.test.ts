@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { probeMulticast } from "../../src/discovery/multicast-probe.js";
+import { probeMulticast } from "../../../src/demo/discovery/multicast-probe.js";
 
 describe("probeMulticast", () => {
   it("returns a port on which multicast works on the loopback interface", async () => {

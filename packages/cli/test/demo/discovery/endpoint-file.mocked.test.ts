@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { removeLine } from "../../src/discovery/endpoint-file.js";
+import { removeLine } from "../../../src/demo/discovery/endpoint-file.js";
 
 vi.mock("node:fs/promises", { spy: true });
 

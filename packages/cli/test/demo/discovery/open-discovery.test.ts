@@ -1,9 +1,9 @@
 import { formatEndpoint, type Listing } from "@rollcall/core";
 import { afterEach, describe, expect, it } from "vitest";
-import { chooseDiscovery } from "../../src/choose-discovery.js";
-import { type DiscoveryPlan, removeFolder } from "../../src/discovery/discovery-plan.js";
-import { openDiscovery } from "../../src/discovery/open-discovery.js";
-import { observed } from "../../src/node/demo-node.js";
+import { chooseDiscovery } from "../../../src/demo/choose-discovery.js";
+import { type DiscoveryPlan, removeFolder } from "../../../src/demo/discovery/discovery-plan.js";
+import { openDiscovery } from "../../../src/demo/discovery/open-discovery.js";
+import { observed } from "../../../src/demo/node/demo-node.js";
 
 const plans: DiscoveryPlan[] = [];
 afterEach(() => {

@@ -15,8 +15,8 @@ import {
   oneLeader,
   sawAny,
   sawRemoval,
-} from "../../src/scenario/conditions.js";
-import { NodeView, type Sight } from "../../src/scenario/node-view.js";
+} from "../../../src/demo/scenario/conditions.js";
+import { NodeView, type Sight } from "../../../src/demo/scenario/node-view.js";
 
 const address = (name: string) => `127.0.0.1:${1_000 + name.charCodeAt(0)}`;
 

@@ -1,6 +1,6 @@
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
-import { TIMELINE_PACE, Timeline } from "../../src/output/timeline.js";
+import { TIMELINE_PACE, Timeline } from "../../../src/demo/output/timeline.js";
 
 function setUp() {
   const clock = new VirtualClock();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import type { NodeEvent, TimelineEntry } from "../../src/output/demo-event.js";
-import { TextRenderer } from "../../src/output/text-renderer.js";
+import type { NodeEvent, TimelineEntry } from "../../../src/demo/output/demo-event.js";
+import { TextRenderer } from "../../../src/demo/output/text-renderer.js";
 
 const plain = () => new TextRenderer((_style, text) => text, String);
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import type { Order, StartOrder } from "../../src/node/messages.js";
-import { crashSteps } from "../../src/scenario/crash.js";
-import { NodeView, type Sight } from "../../src/scenario/node-view.js";
-import type { Step } from "../../src/scenario/step-runner.js";
+import type { Order, StartOrder } from "../../../src/demo/node/messages.js";
+import { crashSteps } from "../../../src/demo/scenario/crash.js";
+import { NodeView, type Sight } from "../../../src/demo/scenario/node-view.js";
+import type { Step } from "../../../src/demo/scenario/step-runner.js";
 
 const START: StartOrder = {
   kind: "start",

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { chooseDiscovery } from "../../src/choose-discovery.js";
-import { type DiscoveryPlan, removeFolder } from "../../src/discovery/discovery-plan.js";
-import { DemoNode } from "../../src/node/demo-node.js";
-import type { ReportBody } from "../../src/node/messages.js";
+import { chooseDiscovery } from "../../../src/demo/choose-discovery.js";
+import { type DiscoveryPlan, removeFolder } from "../../../src/demo/discovery/discovery-plan.js";
+import { DemoNode } from "../../../src/demo/node/demo-node.js";
+import type { ReportBody } from "../../../src/demo/node/messages.js";
 
 let discovery: DiscoveryPlan;
 beforeEach(async () => {
