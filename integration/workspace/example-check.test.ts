@@ -55,7 +55,7 @@ describe("the example check", () => {
 
   it("accepts valid code with top-level await and packages of this workspace", () => {
     const code =
-      'import { parseEndpoint } from "@rollcall/core";\nconst { port } = parseEndpoint("[::1]:7337");\nawait port;';
+      'import { parseEndpoint } from "@rollcall/core/adapter";\nconst { port } = parseEndpoint("[::1]:7337");\nawait port;';
     expect(check({ "README.md": `${FENCE}ts\n${code}\n${FENCE}` })).toEqual({ examples: 1, problems: [] });
   });
 

@@ -1,5 +1,5 @@
-import { type Clock, type Random, secretTexts, sleep, systemClock, systemRandom, wallTime } from "@rollcall/core";
-import { shownUrl } from "@rollcall/core/adapter";
+import { type Clock, type Random, sleep, systemClock, systemRandom } from "@rollcall/core";
+import { secretTexts, shownUrl, wallTime } from "@rollcall/core/adapter";
 import {
   explain,
   failure,

@@ -1,4 +1,5 @@
-import { type DefinedDiscovery, type InstanceLike, isPort, unreadable } from "@rollcall/core";
+import { type DefinedDiscovery, type InstanceLike, unreadable } from "@rollcall/core";
+import { isPort } from "@rollcall/core/adapter";
 import { Api } from "./api.js";
 import { CLOUD_MAP_RULES, type CloudMapDiscoveryOptions, listOf, NODE_PORT, readAwsOptions } from "./options.js";
 import { polling } from "./polling.js";

@@ -1,4 +1,5 @@
-import { type DefinedDiscovery, requireOption, unreadable } from "@rollcall/core";
+import { type DefinedDiscovery, unreadable } from "@rollcall/core";
+import { requireOption } from "@rollcall/core/adapter";
 import { Api } from "./api.js";
 import { describeMachines } from "./machines.js";
 import { EC2_RULES, type Ec2DiscoveryOptions, NODE_PORT, readAwsOptions } from "./options.js";

@@ -1,5 +1,6 @@
 import type { Task } from "@aws-sdk/client-ecs";
-import { type AddressHints, type DefinedDiscovery, type InstanceLike, requireOption, unreadable } from "@rollcall/core";
+import { type AddressHints, type DefinedDiscovery, type InstanceLike, unreadable } from "@rollcall/core";
+import { requireOption } from "@rollcall/core/adapter";
 import { Api, type Call } from "./api.js";
 import { failure } from "./failures.js";
 import { describeMachines, type Ec2Api } from "./machines.js";

@@ -1,4 +1,5 @@
-import { DiscoveryError, type DiscoveryErrorCode, describeThrown } from "@rollcall/core";
+import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/adapter";
 import { RESPONSE_TOO_LARGE } from "./response-limit.js";
 
 const THROTTLED = /^(Throttling|RequestLimitExceeded|TooManyRequests)/;

@@ -1,9 +1,12 @@
-import { type OptionRule, type OptionRules, optionRule, readOptions } from "@rollcall/core";
 import {
   ADAPTER_RULES,
   type AdapterOptions,
   isText,
   millisecondsRule,
+  type OptionRule,
+  type OptionRules,
+  optionRule,
+  readOptions,
   refuseWithClient,
   tlsRule,
 } from "@rollcall/core/adapter";

@@ -1,7 +1,8 @@
 import { readFile } from "node:fs/promises";
 import { get, type IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
-import { type AddressHints, describeThrown } from "@rollcall/core";
+import type { AddressHints } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/adapter";
 import { failure } from "./failures.js";
 import { limited } from "./response-limit.js";
 

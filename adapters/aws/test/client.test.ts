@@ -1,4 +1,4 @@
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { VirtualClock } from "@rollcall/testkit";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { sendEndlessBody } from "../../../packages/core/test/support/endless-body.js";

@@ -1,20 +1,18 @@
 import {
+  ADAPTER_RULES,
+  type AdapterOptions,
   checkTlsNames,
+  DAY_MS,
   DISCOVERY_DEFAULTS,
+  isVisibleText,
+  millisecondsRule,
   type OptionRule,
   type OptionRules,
   optionRule,
   readOptions,
+  refuseWithClient,
   requireOption,
   secretText,
-} from "@rollcall/core";
-import {
-  ADAPTER_RULES,
-  type AdapterOptions,
-  DAY_MS,
-  isVisibleText,
-  millisecondsRule,
-  refuseWithClient,
   type TlsOptions,
   tlsRule,
 } from "@rollcall/core/adapter";

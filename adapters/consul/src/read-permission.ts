@@ -1,4 +1,5 @@
-import { type Clock, DiscoveryError, isDiscoveryError, scheduleTimeout } from "@rollcall/core";
+import { type Clock, DiscoveryError, isDiscoveryError } from "@rollcall/core";
+import { scheduleTimeout } from "@rollcall/core/adapter";
 import type { Answer, ConsulCalls } from "./calls.js";
 
 /** How long a confirmed permission holds while the listing stays empty, in milliseconds. */

@@ -1,7 +1,6 @@
 import { Agent, type AgentOptions, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
-import { fileError } from "@rollcall/core";
-import { tlsOptions } from "@rollcall/core/adapter";
+import { fileError, tlsOptions } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "./options.js";
 
 /** Code of the error when the function in the option `tls` fails. */

@@ -1,4 +1,4 @@
-import { normalizeListing } from "@rollcall/core";
+import { normalizeListing } from "@rollcall/core/adapter";
 import { expect, it } from "vitest";
 import { healthOf, readEntries, readEntry } from "../src/health-entry.js";
 import { entry } from "./support/scripted-client.js";

@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import {
-  canonicalHost,
   type DefinedDiscovery,
   DiscoveryError,
   defineDiscovery,
@@ -11,6 +10,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { canonicalHost } from "@rollcall/core/adapter";
 import { type Transport, tcpExchange, udpExchange } from "./net/exchange.js";
 import { type ResolverConfig, readResolvConf } from "./net/resolv-conf.js";
 import { type CheckedOptions, checkOptions, DNS_DEFAULTS, type DnsDiscoveryOptions } from "./options.js";

@@ -1,6 +1,15 @@
 import { isIP } from "node:net";
-import { type Endpoint, type OptionRules, optionRule, parseEndpoint, readOptions, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, millisecondsRule } from "@rollcall/core/adapter";
+import type { Endpoint } from "@rollcall/core";
+import {
+  ADAPTER_RULES,
+  type AdapterOptions,
+  millisecondsRule,
+  type OptionRules,
+  optionRule,
+  parseEndpoint,
+  readOptions,
+  requireOption,
+} from "@rollcall/core/adapter";
 import { DNS_PORT } from "./net/resolv-conf.js";
 import type { Family } from "./resolve/address-book.js";
 import { isDomainName } from "./wire/names.js";

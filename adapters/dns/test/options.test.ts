@@ -1,4 +1,4 @@
-import { canAnnounce } from "@rollcall/core";
+import { canAnnounce } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { type DnsDiscoveryOptions, dnsDiscovery } from "../src/index.js";
 import { checkOptions } from "../src/options.js";

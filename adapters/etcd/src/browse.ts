@@ -4,11 +4,10 @@ import {
   type ListingChannel,
   listingChannel,
   type SessionRequest,
-  scheduleTimeout,
   systemClock,
   type Timer,
 } from "@rollcall/core";
-import { RecentRemovals, removed, untraced } from "@rollcall/core/adapter";
+import { RecentRemovals, removed, scheduleTimeout, untraced } from "@rollcall/core/adapter";
 import type { EtcdApi } from "./api/etcd-api.js";
 import { type KeyValue, prefixEnd, type RangeAnswer, type Summary, type WatchAnswer } from "./api/messages.js";
 import { connectToEtcd } from "./connect.js";

@@ -1,7 +1,7 @@
 import dns from "node:dns";
 import { Resolver } from "node:dns/promises";
-import { DiscoveryError, shuffled, systemClock, systemRandom } from "@rollcall/core";
-import { askServers } from "@rollcall/core/adapter";
+import { DiscoveryError, systemClock, systemRandom } from "@rollcall/core";
+import { askServers, shuffled } from "@rollcall/core/adapter";
 import type { EtcdApi } from "./api/etcd-api.js";
 import { EtcdConnection } from "./api/etcd-connection.js";
 import { membersOf } from "./api/etcd3-members.js";

@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { type Announcer, type DefinedDiscovery, DISCOVERY_DEFAULTS, defineDiscovery } from "@rollcall/core";
+import { type Announcer, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
+import { DISCOVERY_DEFAULTS } from "@rollcall/core/adapter";
 import { hostsOf } from "./api/etcd3-members.js";
 import { browse, lookUp } from "./browse.js";
 import { disposedError, longestRequestMs } from "./connect.js";

@@ -1,5 +1,6 @@
 import { createHash, randomInt } from "node:crypto";
-import { systemClock, wallTime } from "@rollcall/core";
+import { systemClock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, nextToken, type TakeRequest } from "@rollcall/core/lease";
 import type { EtcdApi } from "./api/etcd-api.js";
 import { longestRequestMs } from "./connect.js";

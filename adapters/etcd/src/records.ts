@@ -1,13 +1,5 @@
-import {
-  describeThrown,
-  formatEndpoint,
-  type InstanceLike,
-  normalizeListing,
-  parseEndpoint,
-  type ServiceInstance,
-  unreadable,
-} from "@rollcall/core";
-import { entriesOf, ListBudget } from "@rollcall/core/adapter";
+import { formatEndpoint, type InstanceLike, type ServiceInstance, unreadable } from "@rollcall/core";
+import { describeThrown, entriesOf, ListBudget, normalizeListing, parseEndpoint } from "@rollcall/core/adapter";
 import type { KeyValue } from "./api/messages.js";
 import type { EtcdDiscoveryOptions } from "./options.js";
 

@@ -1,4 +1,4 @@
-import { normalizeListing } from "@rollcall/core";
+import { normalizeListing } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { entriesOfKey, entryOf, keyOf, recordOf } from "../src/records.js";
 

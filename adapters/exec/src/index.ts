@@ -10,13 +10,11 @@ import {
   type DefinedDiscovery,
   DiscoveryError,
   type DiscoveryErrorCode,
-  decodeText,
   defineDiscovery,
-  describeThrown,
   type InstanceLike,
   type SessionRequest,
 } from "@rollcall/core";
-import { entriesOf, ListBudget, ListCache, spellingCheck } from "@rollcall/core/adapter";
+import { decodeText, describeThrown, entriesOf, ListBudget, ListCache, spellingCheck } from "@rollcall/core/adapter";
 import { describeAdapter } from "./description.js";
 import { type CompleteOptions, type ExecDiscoveryOptions, readExecOptions } from "./options.js";
 import { parseOutput, USAGE } from "./output.js";

@@ -1,5 +1,13 @@
-import { type InstanceLike, type OptionRules, optionRule, readOptions } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, isVisibleText, millisecondsRule } from "@rollcall/core/adapter";
+import type { InstanceLike } from "@rollcall/core";
+import {
+  ADAPTER_RULES,
+  type AdapterOptions,
+  isVisibleText,
+  millisecondsRule,
+  type OptionRules,
+  optionRule,
+  readOptions,
+} from "@rollcall/core/adapter";
 
 /** Options of `execDiscovery`. */
 export interface ExecDiscoveryOptions extends AdapterOptions {

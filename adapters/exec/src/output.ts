@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
-import { isIPv6, parseEndpoint, unreadable } from "@rollcall/core";
-import { type ListBudget, listIn } from "@rollcall/core/adapter";
+import { unreadable } from "@rollcall/core";
+import { isIPv6, type ListBudget, listIn, parseEndpoint } from "@rollcall/core/adapter";
 import type { CompleteOptions } from "./options.js";
 
 /** The beginning of the help of most programs. */

@@ -1,5 +1,5 @@
-import { DiscoveryError, type DiscoveryErrorCode, decodeText, describeThrown } from "@rollcall/core";
-import { hideSecrets } from "@rollcall/core/adapter";
+import { DiscoveryError, type DiscoveryErrorCode } from "@rollcall/core";
+import { decodeText, describeThrown, hideSecrets } from "@rollcall/core/adapter";
 import type { Reply } from "./get.js";
 
 /** Maximum length of the body in a message, in characters. */

@@ -1,18 +1,16 @@
+import type { InstanceLike } from "@rollcall/core";
 import {
+  ADAPTER_RULES,
+  type AdapterOptions,
   checkTlsNames,
+  checkUnusedParts,
+  connectionStringRule,
   hasUnencodedPassword,
-  type InstanceLike,
+  millisecondsRule,
   type OptionRules,
   optionRule,
   readOptions,
   requireOption,
-} from "@rollcall/core";
-import {
-  ADAPTER_RULES,
-  type AdapterOptions,
-  checkUnusedParts,
-  connectionStringRule,
-  millisecondsRule,
   type TlsOptions,
   tlsRule,
 } from "@rollcall/core/adapter";

@@ -1,5 +1,12 @@
-import { type OptionRule, type OptionRules, optionRule, readOptions } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, DAY_MS } from "@rollcall/core/adapter";
+import {
+  ADAPTER_RULES,
+  type AdapterOptions,
+  DAY_MS,
+  type OptionRule,
+  type OptionRules,
+  optionRule,
+  readOptions,
+} from "@rollcall/core/adapter";
 import { isServiceName } from "./dns/names.js";
 
 /** Options of {@link mdnsDiscovery}. Durations are milliseconds. */

@@ -3,10 +3,10 @@ import {
   type Announcer,
   type DefinedDiscovery,
   defineDiscovery,
-  type OptionRules,
   type RegistrationDefinition,
   type ServiceInstance,
 } from "@rollcall/core";
+import type { OptionRules } from "@rollcall/core/adapter";
 import { millisecondsRule, removed } from "@rollcall/core/adapter";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";

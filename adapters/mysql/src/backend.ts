@@ -1,5 +1,4 @@
-import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
-import { millisecondsRule } from "@rollcall/core/adapter";
+import { millisecondsRule, type OptionRules, readOptions, requireOption } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { discoveryOn } from "./discovery.js";
 import { leaseOn, MYSQL_LEASE_DEFAULTS } from "./lease.js";

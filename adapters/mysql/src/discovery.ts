@@ -4,15 +4,13 @@ import {
   type DefinedDiscovery,
   defineDiscovery,
   type InstanceLike,
-  type OptionRules,
   type RegistrationDefinition,
-  readOptions,
   type ServiceInstance,
   systemClock,
   systemRandom,
   unreadable,
 } from "@rollcall/core";
-import { millisecondsRule, removed } from "@rollcall/core/adapter";
+import { millisecondsRule, type OptionRules, readOptions, removed } from "@rollcall/core/adapter";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pool.js";
 import { requestsOn } from "./server/requests.js";

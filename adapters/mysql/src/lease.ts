@@ -1,6 +1,13 @@
 import { randomUUID } from "node:crypto";
-import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
-import { leaseTimeout, millisecondsRule } from "@rollcall/core/adapter";
+import { systemClock } from "@rollcall/core";
+import {
+  leaseTimeout,
+  millisecondsRule,
+  type OptionRules,
+  readOptions,
+  requireOption,
+  wallTime,
+} from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, type LeaseRecord, versionedTake } from "@rollcall/core/lease";
 import type { MysqlDiscoveryOptions } from "./discovery.js";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";

@@ -1,4 +1,4 @@
-import { normalizeListing } from "@rollcall/core";
+import { normalizeListing } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { LeaseTable } from "../src/browse/lease-table.js";
 import type { Lease } from "../src/wire/messages.js";

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
-import { type OptionRules, readOptions, requireOption, systemClock, wallTime } from "@rollcall/core";
-import { leaseTimeout } from "@rollcall/core/adapter";
+import { systemClock } from "@rollcall/core";
+import { leaseTimeout, type OptionRules, readOptions, requireOption, wallTime } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, versionedTake } from "@rollcall/core/lease";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";

@@ -1,5 +1,13 @@
-import { type OptionRules, optionRule, readOptions, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, DAY_MS, tlsRule } from "@rollcall/core/adapter";
+import {
+  ADAPTER_RULES,
+  type AdapterOptions,
+  DAY_MS,
+  type OptionRules,
+  optionRule,
+  readOptions,
+  requireOption,
+  tlsRule,
+} from "@rollcall/core/adapter";
 import { type PostgresClient, type Server, serverOf } from "./server/server.js";
 import { instanceTable, type PostgresTable } from "./server/table.js";
 import type { PostgresTls } from "./url/encryption.js";

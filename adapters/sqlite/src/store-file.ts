@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/adapter";
 
 /** `sqliteStore` would create a missing file, and add its tables to any other database. @throws Error in these cases */
 export async function requireStoreFile(path: string): Promise<void> {

@@ -1,14 +1,16 @@
 import { dirname } from "node:path";
 import {
   checkOptionNames,
+  checkUnusedParts,
   isPort,
+  isVisibleText,
   type OptionRule,
   type OptionRules,
   optionRule,
   readOptions,
   requireOption,
-} from "@rollcall/core";
-import { checkUnusedParts, isVisibleText, strayCharactersOf } from "@rollcall/core/adapter";
+  strayCharactersOf,
+} from "@rollcall/core/adapter";
 
 /** Options for a list of nodes in the program. */
 export interface StaticListOptions {

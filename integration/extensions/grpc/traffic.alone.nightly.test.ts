@@ -1,7 +1,7 @@
 /** Clients of gRPC and of `fetch` under load, while a real registry restarts or a zone is lost. */
 import { setTimeout as pause } from "node:timers/promises";
 import { faultProxy } from "@rollcall/conformance";
-import { canAnnounce } from "@rollcall/core";
+import { canAnnounce } from "@rollcall/core/adapter";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { consul } from "../../adapters/consul/program.ts";
 import { consulRegistry } from "../../adapters/consul/registry.ts";

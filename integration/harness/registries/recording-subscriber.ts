@@ -1,4 +1,5 @@
-import { type DiscoveryError, exponentialBackoff, type ServiceDiscovery, supervise } from "@rollcall/core";
+import { type DiscoveryError, type ServiceDiscovery, supervise } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import { BUSY_MACHINE_MS } from "../timeouts.ts";
 import { until } from "../until.ts";
 import type { Numbers } from "./numbers.ts";

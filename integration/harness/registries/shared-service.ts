@@ -2,7 +2,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type ClusterSettings, ClusterSystem, quietLogger } from "@rollcall/cluster";
-import { canAnnounce, type ServiceDiscovery } from "@rollcall/core";
+import type { ServiceDiscovery } from "@rollcall/core";
+import { canAnnounce } from "@rollcall/core/adapter";
 import { assert, type TestContext } from "vitest";
 import { BUSY_MACHINE_MS } from "../timeouts.ts";
 

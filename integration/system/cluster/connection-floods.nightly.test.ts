@@ -1,5 +1,6 @@
 import { connect, type Socket } from "node:net";
-import { type Endpoint, parseEndpoint } from "@rollcall/core";
+import type { Endpoint } from "@rollcall/core";
+import { parseEndpoint } from "@rollcall/core/adapter";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeProcess } from "../../harness/processes/node-process.ts";
 import type { FloodedHandlers } from "./programs/flooded-member.ts";

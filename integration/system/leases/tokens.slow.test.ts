@@ -1,7 +1,8 @@
 import { cp, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { consulLease } from "@rollcall/consul";
-import { systemClock, wallTime } from "@rollcall/core";
+import { systemClock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { inMemoryLease, type Lease } from "@rollcall/core/lease";
 import { etcdLease } from "@rollcall/etcd";
 import { postgresLease } from "@rollcall/postgres";

@@ -1,5 +1,5 @@
 /**
- * Distributed actors: objects with a mailbox that every node of a cluster can call.
+ * What programs import from `@rollcall/cluster/actors`.
  *
  * @packageDocumentation
  */

@@ -1,4 +1,4 @@
-import { nearestNames } from "@rollcall/core";
+import { nearestNames } from "@rollcall/core/internal";
 import { quoted, readOptions } from "./command-line/arguments.js";
 import { type ListedCommand, UsageError } from "./command-line/command.js";
 import { asksForHelp, overviewFor, programUsage } from "./command-line/overview.js";

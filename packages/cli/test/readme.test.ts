@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { CERTS_OPTIONS } from "../src/certs/certs-options.js";
 import type { OptionSpecs } from "../src/command-line/command.js";
-import { DEMO_OPTIONS } from "../src/demo/demo-options.js";
+import { DEMO_OPTIONS } from "../src/demo/read-options.js";
 import { DISCOVER_OPTIONS } from "../src/discover/discover-command.js";
 import { OWN_OPTIONS } from "../src/live/live-commands.js";
 import { LIVE_OPTIONS } from "../src/live/live-options.js";

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "@rollcall/core";
-import type { Logger, Transport } from "@rollcall/membership";
+import type { Logger, Transport } from "@rollcall/membership/internal";
 import type { InjectionToken } from "tsyringe";
 
 /** The parts of a system that can be replaced. The join scheduler has its own tokens: `JOIN_TOKENS`. */

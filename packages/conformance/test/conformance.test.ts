@@ -1,10 +1,5 @@
-import {
-  defineDiscovery,
-  listingChannel,
-  type ServiceDiscovery,
-  type ServiceInstance,
-  toDiscoveryError,
-} from "@rollcall/core";
+import { defineDiscovery, listingChannel, type ServiceDiscovery, type ServiceInstance } from "@rollcall/core";
+import { toDiscoveryError } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { CLAIMED_CAPABILITIES } from "../src/capability.js";
 import { CONFORMANCE_GROUPS } from "../src/index.js";

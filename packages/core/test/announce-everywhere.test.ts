@@ -1,9 +1,9 @@
 import { describe, expect, expectTypeOf, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
+import { canAnnounce } from "../src/adapter/index.js";
 import {
   type Announcement,
   type Announcer,
-  canAnnounce,
   type DiscoveryError,
   debounce,
   fallback,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type ExponentialBackoffOptions, exponentialBackoff } from "../src/index.js";
+import { type ExponentialBackoffOptions, exponentialBackoff } from "../src/adapter/index.js";
 import { noJitter } from "./support/world.js";
 
 const delays = (options: ExponentialBackoffOptions, failures: number[], random = noJitter) =>

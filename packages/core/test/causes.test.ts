@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
-import { DiscoveryError, toDiscoveryError } from "../src/index.js";
+import { toDiscoveryError } from "../src/adapter/index.js";
+import { DiscoveryError } from "../src/index.js";
 import { describeWithCauses } from "../src/text/causes.js";
 
 const chain = (message: string, cause?: unknown) => new Error(message, { cause });

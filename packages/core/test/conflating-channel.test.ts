@@ -1,7 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
-import { conflatingChannel, type InstanceLike, listingChannel } from "../src/index.js";
+import { type InstanceLike, listingChannel } from "../src/index.js";
+import { conflatingChannel } from "../src/runtime/conflating-channel.js";
 import { collectGarbage } from "./support/collect-garbage.js";
 
 const numbers = (onEnd = () => {}) => conflatingChannel<number>(Object.is, onEnd);

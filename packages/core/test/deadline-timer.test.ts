@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../testkit/src/virtual-clock.js";
-import { DeadlineTimer } from "../src/index.js";
+import { DeadlineTimer } from "../src/adapter/index.js";
 
 function ringing(clock = new VirtualClock()) {
   const rings: { now: number; dueAt: number }[] = [];

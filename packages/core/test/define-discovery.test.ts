@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
 import { VirtualClock } from "../../testkit/src/virtual-clock.js";
+import { canAnnounce } from "../src/adapter/index.js";
 import {
-  canAnnounce,
   type DiscoveryDefinition,
   DiscoveryError,
   defineDiscovery,

@@ -1,6 +1,6 @@
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
-import { describeThrown } from "../src/index.js";
+import { describeThrown } from "../src/adapter/index.js";
 
 const cycle: { cause?: unknown } = {};
 cycle.cause = cycle;

@@ -1,7 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it, vi } from "vitest";
-import { defineDiscovery, detached, supervise, systemClock } from "../src/index.js";
+import { detached } from "../src/adapter/index.js";
+import { defineDiscovery, supervise, systemClock } from "../src/index.js";
 
 const request = new AsyncLocalStorage<string>();
 

@@ -1,11 +1,6 @@
 import { describe, expect, it } from "vitest";
-import {
-  DISCOVERY_ERROR_CODES,
-  DiscoveryError,
-  type DiscoveryErrorCode,
-  isDiscoveryError,
-  toDiscoveryError,
-} from "../src/index.js";
+import { toDiscoveryError } from "../src/adapter/index.js";
+import { DISCOVERY_ERROR_CODES, DiscoveryError, type DiscoveryErrorCode, isDiscoveryError } from "../src/index.js";
 
 describe("DiscoveryError", () => {
   it("the error has its code, its adapter, its cause and whether it is retryable", () => {

@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { formatEndpoint, isDiscoveryError, isHost, isIPv6, isPort, parseEndpoint } from "../src/index.js";
+import { isHost, isIPv6, isPort, parseEndpoint } from "../src/adapter/index.js";
+import { formatEndpoint, isDiscoveryError } from "../src/index.js";
 
 describe("parseEndpoint", () => {
   it.each(["nats://me:s3cret@10.0.0.1:4222", "me:s3cret@10.0.0.1:4222", "http://s3cret@a"])(

@@ -1,13 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import {
-  type DiscoveryError,
-  type InstanceLike,
-  instanceKey,
-  normalizeListing,
-  type ServiceInstance,
-  sameListing,
-} from "../src/index.js";
+import { normalizeListing, sameListing } from "../src/adapter/index.js";
+import type { DiscoveryError, InstanceLike, ServiceInstance } from "../src/index.js";
+import { instanceKey } from "../src/listings/listing.js";
 
 function read(raw: unknown, defaultPort?: number) {
   const problems: DiscoveryError[] = [];

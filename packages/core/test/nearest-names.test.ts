@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { nearestNames } from "../src/index.js";
+import { nearestNames } from "../src/adapter/index.js";
 
 const NAMES = ["name", "port", "servers", "searchDomains", "timeoutMs", "pollMs", "maxPollMs", "url"];
 

@@ -2,15 +2,17 @@ import { describe, expect, it } from "vitest";
 import {
   checkOptionNames,
   checkTlsNames,
-  debounce,
   exponentialBackoff,
+  type OptionRules,
+  optionRule,
+  readOptions,
+} from "../src/adapter/index.js";
+import {
+  debounce,
   fallback,
   type InMemoryDiscovery,
   inMemoryDiscovery,
   merge,
-  type OptionRules,
-  optionRule,
-  readOptions,
   type ServiceDiscovery,
   type SupervisedDiscovery,
   supervise,

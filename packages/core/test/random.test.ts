@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../testkit/src/seeded-random.js";
-import { shuffled } from "../src/index.js";
+import { shuffled } from "../src/adapter/index.js";
 
 describe("shuffled", () => {
   it("the order depends only on the seed, and the original stays unchanged", () => {

@@ -3,14 +3,14 @@ import { inspect } from "node:util";
 import { describe, expect, it } from "vitest";
 import {
   decodeText,
-  describeValue,
   fileError,
   hasUnencodedPassword,
   looksSecret,
   parseEndpoint,
   secretText,
   secretTexts,
-} from "../src/index.js";
+} from "../src/adapter/index.js";
+import { describeValue } from "../src/text/describe.js";
 
 const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le");
 

@@ -2,15 +2,14 @@ import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
 import { seededRandom } from "../../testkit/src/seeded-random.js";
 import { VirtualClock } from "../../testkit/src/virtual-clock.js";
+import { canAnnounce, exponentialBackoff } from "../src/adapter/index.js";
+import { isSupervised } from "../src/combinators/supervision-status.js";
 import {
-  canAnnounce,
   DiscoveryError,
   defineDiscovery,
-  exponentialBackoff,
   filter,
   inMemoryDiscovery,
   inspectDiscovery,
-  isSupervised,
   merge,
   type ServiceDiscovery,
   type SuperviseOptions,

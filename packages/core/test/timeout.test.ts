@@ -1,4 +1,4 @@
-import { scheduleTimeout } from "@rollcall/core";
+import { scheduleTimeout } from "@rollcall/core/adapter";
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 

@@ -1,13 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
-import {
-  canAnnounce,
-  type DiscoveryError,
-  filter,
-  inMemoryDiscovery,
-  map,
-  type ServiceInstance,
-} from "../src/index.js";
+import { canAnnounce } from "../src/adapter/index.js";
+import { type DiscoveryError, filter, inMemoryDiscovery, map, type ServiceInstance } from "../src/index.js";
 import { Consumer, endpoints } from "./support/consumer.js";
 import { scriptedSource } from "./support/scripted-source.js";
 

@@ -1,4 +1,5 @@
-import { listNames, systemClock, type Timer } from "@rollcall/core";
+import { systemClock, type Timer } from "@rollcall/core";
+import { listNames } from "@rollcall/core/internal";
 import type { PickRules, Resolution, ServiceWatch } from "@rollcall/core/traffic/internal";
 import { ChannelListener, type GrpcListener } from "./channel-listener.js";
 import type { GrpcModule } from "./grpc-module.js";

@@ -1,4 +1,5 @@
-import { isHost, readOptions, requireOption, type ServiceDiscovery, systemClock } from "@rollcall/core";
+import { type ServiceDiscovery, systemClock } from "@rollcall/core";
+import { isHost, readOptions, requireOption } from "@rollcall/core/internal";
 import type { BalancerOptions } from "@rollcall/core/traffic";
 import { CLIENT_DEFAULTS, CLIENT_RULES, reporter, ServiceWatch } from "@rollcall/core/traffic/internal";
 import { registerPolicy } from "./balancing-policy.js";

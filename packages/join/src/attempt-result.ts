@@ -1,4 +1,4 @@
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import type { JoinOutcome } from "./collaborators.js";
 import type { AttemptResult } from "./join-event.js";
 

@@ -3,12 +3,12 @@ import "reflect-metadata/lite";
 import {
   type Backoff,
   type Clock,
-  exponentialBackoff,
   type Random,
   type ServiceDiscovery,
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/internal";
 import type { DependencyContainer, InjectionToken } from "tsyringe";
 import { randomOrder } from "./candidate-policy.js";
 import type { CandidatePolicy, Joiner, JoinLogger, MembershipView } from "./collaborators.js";

@@ -1,10 +1,5 @@
-import {
-  type DiscoveryError,
-  type SupervisedDiscovery,
-  type SupervisionStatus,
-  toDiscoveryError,
-} from "@rollcall/core";
-import { describeWithCauses, withoutSecrets } from "@rollcall/core/internal";
+import type { DiscoveryError, SupervisedDiscovery, SupervisionStatus } from "@rollcall/core";
+import { describeWithCauses, toDiscoveryError, withoutSecrets } from "@rollcall/core/internal";
 import type { JoinLogger } from "./collaborators.js";
 import type { DiscoveryExplanation } from "./join-explanation.js";
 

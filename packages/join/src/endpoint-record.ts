@@ -1,4 +1,5 @@
-import { canonicalHost, type Endpoint, formatEndpoint, type ServiceInstance } from "@rollcall/core";
+import { type Endpoint, formatEndpoint, type ServiceInstance } from "@rollcall/core";
+import { canonicalHost } from "@rollcall/core/internal";
 import type { MembershipView } from "./collaborators.js";
 
 /** How the last attempt failed. */

@@ -1,4 +1,5 @@
-import { type Listing, type Random, type ServiceInstance, shuffled } from "@rollcall/core";
+import type { Listing, Random, ServiceInstance } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/internal";
 import { type EndpointRecord, endpointKey, newRecord, resetRecord } from "./endpoint-record.js";
 
 /** The endpoints that are listed, requested or being tried, at most `capacity`. */

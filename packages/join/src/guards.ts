@@ -1,5 +1,5 @@
-import { type Backoff, exponentialBackoff } from "@rollcall/core";
-import { callSafely, disown } from "@rollcall/core/internal";
+import type { Backoff } from "@rollcall/core";
+import { callSafely, disown, exponentialBackoff } from "@rollcall/core/internal";
 import type { JoinLogger } from "./collaborators.js";
 import { JOIN_DEFAULTS } from "./join-defaults.js";
 

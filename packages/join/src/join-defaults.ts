@@ -1,4 +1,4 @@
-import { checkValues, type ExponentialBackoffOptions, type OptionRules, optionRule } from "@rollcall/core";
+import { checkValues, type ExponentialBackoffOptions, type OptionRules, optionRule } from "@rollcall/core/internal";
 import type { JoinLogger } from "./collaborators.js";
 import { JoinError } from "./join-error.js";
 import { PERMANENT_REJECTIONS } from "./rejection-pace.js";

@@ -1,4 +1,5 @@
-import { checkOptionNames, type Endpoint, formatEndpoint, isHost, isPort } from "@rollcall/core";
+import { type Endpoint, formatEndpoint } from "@rollcall/core";
+import { checkOptionNames, isHost, isPort } from "@rollcall/core/internal";
 import type { JoinOutcome } from "./collaborators.js";
 import { JoinError } from "./join-error.js";
 import type { JoinAnswer, JoinEvent } from "./join-event.js";

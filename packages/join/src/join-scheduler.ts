@@ -1,20 +1,17 @@
 import {
   type Backoff,
   type Clock,
-  checkValues,
-  DeadlineTimer,
   type Endpoint,
   formatEndpoint,
   type Listing,
   type Random,
   type ServiceDiscovery,
   type SupervisedDiscovery,
-  sameListing,
   supervise,
   systemClock,
   systemRandom,
 } from "@rollcall/core";
-import { callSafely } from "@rollcall/core/internal";
+import { callSafely, checkValues, DeadlineTimer, sameListing } from "@rollcall/core/internal";
 import { readFailure, readOutcome } from "./attempt-result.js";
 import { randomOrder } from "./candidate-policy.js";
 import type { CandidatePolicy, Joiner, JoinLogger, JoinOutcome, MembershipView } from "./collaborators.js";

@@ -1,4 +1,5 @@
-import { exponentialBackoff, type Random } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/internal";
 import type { EndpointRecord } from "./endpoint-record.js";
 
 /** The delays between rechecks. They are shorter for a lone node, which has nothing else to try. */

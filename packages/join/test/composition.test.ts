@@ -1,4 +1,5 @@
-import { type Clock, exponentialBackoff, inMemoryDiscovery, systemClock } from "@rollcall/core";
+import { type Clock, inMemoryDiscovery, systemClock } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import type { DependencyContainer } from "tsyringe";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";

@@ -1,4 +1,4 @@
-import { parseEndpoint } from "@rollcall/core";
+import { parseEndpoint } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
 import { JOIN_SITUATIONS } from "../src/index.js";

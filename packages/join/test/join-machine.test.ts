@@ -1,4 +1,5 @@
-import { exponentialBackoff, type ServiceInstance } from "@rollcall/core";
+import type { ServiceInstance } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../testkit/src/seeded-random.js";
 import { randomOrder } from "../src/candidate-policy.js";

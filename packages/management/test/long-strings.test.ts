@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { DistributedActor, receptionKey } from "@rollcall/cluster/actors";
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/adapter";
 import { entities } from "@rollcall/entities";
 import { expect, it } from "vitest";
 import { keptMegabytes } from "../../core/test/support/collect-garbage.js";

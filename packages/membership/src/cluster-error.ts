@@ -1,4 +1,4 @@
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 
 /** The codes of a {@link ClusterError} and their meanings. The codes are stable; the messages are not. */
 export const CLUSTER_ERROR_CODES = Object.freeze({

@@ -1,5 +1,4 @@
-import { fileError, secretText } from "@rollcall/core";
-import { encodingOf } from "@rollcall/core/internal";
+import { encodingOf, fileError, secretText } from "@rollcall/core/internal";
 import { invalidSetting } from "./cluster-error.js";
 
 /**

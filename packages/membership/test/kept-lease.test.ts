@@ -1,4 +1,4 @@
-import { exponentialBackoff } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import { defineLease, inMemoryLease, type Lease, nextToken } from "@rollcall/core/lease";
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../testkit/src/virtual-clock.js";

@@ -1,7 +1,7 @@
 import { Inject, type InjectionToken, type Provider, Scope, type Type } from "@nestjs/common";
 import { ModuleRef } from "@nestjs/core";
 import { type ActorClass, ActorError, type DistributedActor } from "@rollcall/cluster/actors";
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 
 /** Whether a process runs actors that it provides, and with which store. */
 export interface HostOption {

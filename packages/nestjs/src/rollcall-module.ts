@@ -1,7 +1,7 @@
 import { type DynamicModule, type FactoryProvider, Inject, Module, type ModuleMetadata } from "@nestjs/common";
 import { HttpAdapterHost, ModulesContainer } from "@nestjs/core";
 import { ClusterError, ClusterSystem } from "@rollcall/cluster";
-import { checkOptionNames } from "@rollcall/core";
+import { checkOptionNames } from "@rollcall/core/internal";
 import { RollcallHealthIndicator } from "./health-indicator.js";
 import { Lifecycle, untilStarted } from "./lifecycle.js";
 import { type RollcallOptions, startSystem } from "./node-settings.js";

@@ -1,5 +1,7 @@
 import { afterInterruption } from "@rollcall/cluster/internal";
-import { type Clock, detached, sleep, type Timer, wallTime } from "@rollcall/core";
+import type { Clock, Timer } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { detached, wallTime } from "@rollcall/core/internal";
 import type { CronTimes } from "./cron-times.js";
 import { type JobRecord, latest, type Standing } from "./job-record.js";
 import { MAX_AHEAD_MS, MAX_UNFINISHED, type Progress, type RunOutcome } from "./progress.js";

@@ -1,7 +1,7 @@
 import { ActorError, DistributedActor } from "@rollcall/cluster/extension";
 import type { ActorRuntime, JobLock, ScheduleExplanation } from "@rollcall/cluster/internal";
 import { hostedSingleton } from "@rollcall/cluster/internal";
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import { type Definition, JobRunner } from "./job-runner.js";
 import { fromText, MAX_AHEAD_MS, type Progress, type RunResult, toNote, toText } from "./progress.js";
 import { RunHistory } from "./run-history.js";

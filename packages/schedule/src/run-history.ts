@@ -1,5 +1,4 @@
-import { describeThrown } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/core/internal";
+import { describeThrown, withoutSecrets } from "@rollcall/core/internal";
 import type { RunOutcome, RunResult } from "./progress.js";
 
 /** All members receive the error with each run. */

@@ -1,7 +1,7 @@
 import { ActorError } from "@rollcall/cluster/extension";
 import type { ActorRuntime } from "@rollcall/cluster/internal";
 import { storeOf } from "@rollcall/cluster/internal";
-import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, type OptionRules, optionRule } from "@rollcall/core/internal";
 import type { Store } from "@rollcall/core/store";
 
 /** The options of a schedule, which must be the same on all nodes. Durations are milliseconds. */

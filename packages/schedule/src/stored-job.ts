@@ -1,6 +1,7 @@
 import type { JobLock } from "@rollcall/cluster/internal";
-import { detached, type Random, sleep, wallTime } from "@rollcall/core";
-import { backoffMs } from "@rollcall/core/internal";
+import type { Random } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { backoffMs, detached, wallTime } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import {
   type JobRecord,

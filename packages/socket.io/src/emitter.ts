@@ -1,5 +1,5 @@
 import { type ActorSystem, outputScope } from "@rollcall/cluster/extension";
-import { readOptions } from "@rollcall/core";
+import { readOptions } from "@rollcall/core/internal";
 import { type BroadcastFlags, type ClusterMessage, MessageType, type Room } from "socket.io-adapter";
 import { afterCommit } from "./after-commit.js";
 import { EVENT } from "./event-packet.js";

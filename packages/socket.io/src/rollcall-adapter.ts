@@ -1,7 +1,6 @@
 import type { ActorSystem } from "@rollcall/cluster/extension";
 import { actorsOf } from "@rollcall/cluster/internal";
-import { optionRule, readOptions } from "@rollcall/core";
-import { requireSameVersion } from "@rollcall/core/internal";
+import { optionRule, readOptions, requireSameVersion } from "@rollcall/core/internal";
 import type { ServerOptions } from "socket.io";
 import type { Adapter, Room } from "socket.io-adapter";
 import { GatedAdapter } from "./gated-adapter.js";

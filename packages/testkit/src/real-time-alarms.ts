@@ -1,5 +1,6 @@
 import type { Logger } from "@rollcall/cluster";
-import { systemClock, wallTime } from "@rollcall/core";
+import { systemClock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import type { ProcessClock } from "./process-clock.js";
 
 /** If the two times are closer than this, an alarm does not show which of them it was computed from. In milliseconds. */

@@ -1,5 +1,6 @@
 import { ClusterError, type Connection, type Listener, type Transport } from "@rollcall/cluster";
-import { canonicalHost, type Endpoint, formatEndpoint, type Random } from "@rollcall/core";
+import { type Endpoint, formatEndpoint, type Random } from "@rollcall/core";
+import { canonicalHost } from "@rollcall/core/internal";
 import { Attachment } from "./attachment.js";
 import type { FrameTrace } from "./frame-trace.js";
 import { type LatencyOption, toLatency } from "./latency.js";

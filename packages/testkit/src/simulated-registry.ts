@@ -5,16 +5,15 @@ import {
   DiscoveryError,
   defineDiscovery,
   type InstanceLike,
-  instanceKey,
   type Listing,
   type ListingChannel,
   listingChannel,
-  normalizeListing,
   type Random,
   type ServiceInstance,
   sleep,
   type Timer,
 } from "@rollcall/core";
+import { instanceKey, normalizeListing } from "@rollcall/core/internal";
 import { type Latency, type LatencyOption, toLatency } from "./latency.js";
 import type { Undo } from "./simulated-network.js";
 import type { VirtualClock } from "./virtual-clock.js";

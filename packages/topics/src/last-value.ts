@@ -1,7 +1,7 @@
 import type { ExtensionPeer } from "@rollcall/cluster/extension";
 import type { ActorServices } from "@rollcall/cluster/internal";
 import { integer, list, text } from "@rollcall/cluster/internal";
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 
 /** What nodes tell a node that has just subscribed to a topic, besides what they publish from then on. */
 export interface TopicState {

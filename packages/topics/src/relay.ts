@@ -1,7 +1,6 @@
 import { ActorError, type ExtensionContext, type ExtensionPeer } from "@rollcall/cluster/extension";
 import { type ActorServices, list, text } from "@rollcall/cluster/internal";
-import { DeadlineTimer } from "@rollcall/core";
-import { Queue } from "@rollcall/core/internal";
+import { DeadlineTimer, Queue } from "@rollcall/core/internal";
 import { checkTopicName } from "./topic-options.js";
 
 /** Maximum number of requests that wait for a server. */

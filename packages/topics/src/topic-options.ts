@@ -1,6 +1,6 @@
 import { ActorError, type StandardSchema } from "@rollcall/cluster/extension";
 import { invalidInput } from "@rollcall/cluster/internal";
-import { checkOptionNames, checkValues, describeValue, type OptionRule, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, describeValue, type OptionRule, optionRule } from "@rollcall/core/internal";
 
 export interface TopicOptions<T> {
   /**

@@ -1,6 +1,5 @@
 import { type ActorSystem, type OutputScope, outputScope } from "@rollcall/cluster/extension";
-import { optionRule } from "@rollcall/core";
-import { requireSameVersion } from "@rollcall/core/internal";
+import { optionRule, requireSameVersion } from "@rollcall/core/internal";
 import { type NodeTopics, topicsOf } from "./node-topics.js";
 import type { Subscriber } from "./receiver.js";
 import { type SubscribeOptions, type Subscription, subscription } from "./subscription.js";

@@ -2,7 +2,8 @@ import { getServers } from "node:dns";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
-import { DiscoveryError, decodeText, type Endpoint, parseEndpoint } from "@rollcall/core";
+import { DiscoveryError, type Endpoint } from "@rollcall/core";
+import { decodeText, parseEndpoint } from "@rollcall/core/adapter";
 import { isDomainName, type Search } from "../wire/names.js";
 
 export const DNS_PORT = 53;

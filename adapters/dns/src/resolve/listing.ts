@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
 import type { DiscoveryErrorCode, InstanceLike } from "@rollcall/core";
-import { isHost, isPort, unreadable } from "@rollcall/core";
+import { unreadable } from "@rollcall/core";
+import { isHost, isPort } from "@rollcall/core/adapter";
 import type { SrvRecord } from "../wire/message.js";
 import { nameKey, type Search } from "../wire/names.js";
 import type { AddressBook, Family } from "./address-book.js";

@@ -1,7 +1,8 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { isIP, type Socket, connect as tcp } from "node:net";
 import { type SecureContextOptions, connect as secure } from "node:tls";
-import { type Clock, scheduleTimeout, type Timer } from "@rollcall/core";
+import type { Clock, Timer } from "@rollcall/core";
+import { scheduleTimeout } from "@rollcall/core/adapter";
 import { Deframer, frame } from "./framing.js";
 import { GrpcError, STATUS, silent, statusError } from "./grpc-error.js";
 

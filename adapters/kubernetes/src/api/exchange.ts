@@ -1,7 +1,7 @@
 import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
-import { type Clock, DiscoveryError, scheduleTimeout, type Timer } from "@rollcall/core";
-import { tlsOptions } from "@rollcall/core/adapter";
+import { type Clock, DiscoveryError, type Timer } from "@rollcall/core";
+import { scheduleTimeout, tlsOptions } from "@rollcall/core/adapter";
 import { type Asked, connectionTrouble } from "./api-error.js";
 
 /** Idle time after which the system sends TCP keep-alive probes, in milliseconds. */

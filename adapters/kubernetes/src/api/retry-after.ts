@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 
 /** Same limit as in client-go (`maxRetries` in `rest/request.go`). */
 const MOST_RETRIES = 10;

@@ -1,5 +1,5 @@
-import { type AdapterDescription, type AdapterUrl, looksSecret } from "@rollcall/core";
-import { withParts } from "@rollcall/core/adapter";
+import type { AdapterDescription, AdapterUrl } from "@rollcall/core";
+import { looksSecret, withParts } from "@rollcall/core/adapter";
 import { createDiscovery } from "../discovery/discovery.js";
 import { kubernetesBackend } from "./backend.js";
 

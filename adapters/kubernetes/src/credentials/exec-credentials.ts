@@ -1,7 +1,6 @@
 import { type ExecFileException, execFile } from "node:child_process";
 import { resolve } from "node:path";
-import { looksSecret } from "@rollcall/core";
-import { hideSecrets } from "@rollcall/core/adapter";
+import { hideSecrets, looksSecret } from "@rollcall/core/adapter";
 import { parseJson } from "../resources/kubernetes-objects.js";
 
 const HIDDEN = "(hidden)";

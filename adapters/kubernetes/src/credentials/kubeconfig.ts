@@ -1,6 +1,7 @@
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
-import { DiscoveryError, looksSecret } from "@rollcall/core";
+import { DiscoveryError } from "@rollcall/core";
+import { looksSecret } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "../options.js";
 import type { Connection } from "./connection.js";
 import type { CredentialFiles, FileUse } from "./credential-files.js";

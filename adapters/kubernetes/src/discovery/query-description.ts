@@ -1,5 +1,4 @@
-import { looksSecret } from "@rollcall/core";
-import { shownUrl } from "@rollcall/core/adapter";
+import { looksSecret, shownUrl } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "../options.js";
 
 /** The API server and the default namespace, as the service account or the kubeconfig names them. */

@@ -1,5 +1,6 @@
 import { createHash, randomUUID } from "node:crypto";
-import { systemClock, wallTime } from "@rollcall/core";
+import { systemClock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcall/core/lease";
 import type { LoadConnection } from "../credentials/connection.js";
 import { connectionLoader } from "../credentials/load-connection.js";

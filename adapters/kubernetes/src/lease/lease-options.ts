@@ -1,5 +1,4 @@
-import { type OptionRules, readOptions, requireOption } from "@rollcall/core";
-import { ADAPTER_RULES } from "@rollcall/core/adapter";
+import { ADAPTER_RULES, type OptionRules, readOptions, requireOption } from "@rollcall/core/adapter";
 import { type KubernetesDiscoveryOptions, milliseconds, RULES } from "../options.js";
 
 type Shared = "clock" | "context" | "kubeconfig" | "namespace" | "random" | "serviceAccountPath";

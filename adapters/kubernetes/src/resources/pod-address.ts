@@ -1,5 +1,5 @@
-import { type InstanceLike, isIPv6, type ServiceInstance } from "@rollcall/core";
-import { removed } from "@rollcall/core/adapter";
+import type { InstanceLike, ServiceInstance } from "@rollcall/core";
+import { isIPv6, removed } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "../options.js";
 
 /** An address of a pod, as listed in one API object. */

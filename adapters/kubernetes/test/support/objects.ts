@@ -1,5 +1,5 @@
 import type { ServiceInstance } from "@rollcall/core";
-import { isIPv6 } from "@rollcall/core";
+import { isIPv6 } from "@rollcall/core/adapter";
 
 /** An API object as the tests write it. */
 export interface Written {

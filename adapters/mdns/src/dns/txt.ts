@@ -1,4 +1,4 @@
-import { isHost } from "@rollcall/core";
+import { isHost } from "@rollcall/core/adapter";
 
 /** Content of a TXT record. */
 export interface TxtContent {

@@ -1,5 +1,6 @@
 import { networkInterfaces } from "node:os";
-import { type Clock, type DiscoveryError, type Timer, toDiscoveryError } from "@rollcall/core";
+import type { Clock, DiscoveryError, Timer } from "@rollcall/core";
+import { toDiscoveryError } from "@rollcall/core/adapter";
 import type { Message, Peer } from "../dns/message.js";
 import { type LinkSpec, missingInterfaces, selectLinks } from "./interfaces.js";
 import { linkError, noLink } from "./link-error.js";

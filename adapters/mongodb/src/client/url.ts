@@ -1,5 +1,4 @@
-import { hasUnencodedPassword, type OptionRule } from "@rollcall/core";
-import { connectionStringRule } from "@rollcall/core/adapter";
+import { connectionStringRule, hasUnencodedPassword, type OptionRule } from "@rollcall/core/adapter";
 
 /** The driver reads everything else. `URL` cannot be used, because it knows only one host. */
 const PARTS = /^(mongodb(?:\+srv)?:\/\/)(?:([^:@/?#]*)(?::([^@/?#]*))?@)?([^@/?#]+)((?:\/[^@?]*)?(?:\?.*)?)$/;

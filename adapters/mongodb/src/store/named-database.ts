@@ -1,4 +1,4 @@
-import { requireOption } from "@rollcall/core";
+import { requireOption } from "@rollcall/core/adapter";
 import type { MongodbOptions } from "../client/options.js";
 import { namedDatabaseOf, readUrl } from "../client/url.js";
 

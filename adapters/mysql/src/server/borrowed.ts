@@ -5,8 +5,8 @@
  * that connection, a request would either commit half of the application's work, or lose its own write in the rollback.
  * So the adapter asks the server about each connection first, and takes another one if a transaction is open.
  */
-import { detached, formatEndpoint, scheduleTimeout, systemClock } from "@rollcall/core";
-import { PasswordBackoff } from "@rollcall/core/adapter";
+import { formatEndpoint, systemClock } from "@rollcall/core";
+import { detached, PasswordBackoff, scheduleTimeout } from "@rollcall/core/adapter";
 import { coded } from "./coded.js";
 import { isConnectionLost } from "./failures.js";
 import { isWrongPassword } from "./logins.js";

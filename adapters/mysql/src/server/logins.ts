@@ -1,4 +1,4 @@
-import { exponentialBackoff } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 
 const upTo = (maxMs: number) => exponentialBackoff({ initialMs: 50, factor: 2, maxMs, jitter: 0 });
 

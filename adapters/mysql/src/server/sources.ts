@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { fileError, formatEndpoint, secretText } from "@rollcall/core";
-import { PasswordBackoff, readCredentialFile, tlsOptions } from "@rollcall/core/adapter";
+import { formatEndpoint } from "@rollcall/core";
+import { fileError, PasswordBackoff, readCredentialFile, secretText, tlsOptions } from "@rollcall/core/adapter";
 import { whenWithoutTls } from "./greeting.js";
 import { isWrongPassword } from "./logins.js";
 import type { Destination } from "./url.js";

@@ -1,5 +1,4 @@
-import { hasUnencodedPassword, type OptionRule } from "@rollcall/core";
-import { connectionStringRule } from "@rollcall/core/adapter";
+import { connectionStringRule, hasUnencodedPassword, type OptionRule } from "@rollcall/core/adapter";
 
 const SCHEME = /^(mysql2?|mariadb):\/\//;
 const GO_DSN = /(^|@|\/\/)(tcp|unix)\(/;

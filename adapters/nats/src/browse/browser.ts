@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
-import { DeadlineTimer, DiscoveryError, type InstanceLike, toDiscoveryError } from "@rollcall/core";
-import { RecentRemovals } from "@rollcall/core/adapter";
+import { DiscoveryError, type InstanceLike } from "@rollcall/core";
+import { DeadlineTimer, RecentRemovals, toDiscoveryError } from "@rollcall/core/adapter";
 import { answered, type Bus, type BusMessage } from "../bus/bus.js";
 import { openWorkingBus } from "../setup/open-working-bus.js";
 import { type Setup, token } from "../setup/setup.js";

@@ -1,4 +1,4 @@
-import { looksSecret, secretText } from "@rollcall/core";
+import { looksSecret, secretText } from "@rollcall/core/adapter";
 
 /** A secret, or a function that returns the current one before each connection. A line break at its end is ignored. */
 export type Secret = string | (() => string | PromiseLike<string>);

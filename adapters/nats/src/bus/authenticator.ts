@@ -5,8 +5,8 @@ import {
   tokenAuthenticator,
   usernamePasswordAuthenticator,
 } from "@nats-io/transport-node";
-import { DiscoveryError, fileError, secretText } from "@rollcall/core";
-import { readCredentialFile } from "@rollcall/core/adapter";
+import { DiscoveryError } from "@rollcall/core";
+import { fileError, readCredentialFile, secretText } from "@rollcall/core/adapter";
 import type { NatsAuth, Secret } from "./auth.js";
 
 /**

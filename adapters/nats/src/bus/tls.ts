@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { type ConnectionOptions, checkServerIdentity as checkIdentity, type PeerCertificate } from "node:tls";
-import { DiscoveryError, fileError, parseEndpoint, secretText } from "@rollcall/core";
-import { readCredentialFile, tlsOptions } from "@rollcall/core/adapter";
+import { DiscoveryError } from "@rollcall/core";
+import { fileError, parseEndpoint, readCredentialFile, secretText, tlsOptions } from "@rollcall/core/adapter";
 
 /** TLS to the server. Strings are PEM. Files are read again for each connection, so that they can be replaced. */
 export interface NatsTls {

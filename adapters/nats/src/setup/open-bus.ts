@@ -1,5 +1,5 @@
-import { DiscoveryError, type Random, shuffled } from "@rollcall/core";
-import { askServers } from "@rollcall/core/adapter";
+import { DiscoveryError, type Random } from "@rollcall/core";
+import { askServers, shuffled } from "@rollcall/core/adapter";
 import { describeAuth } from "../bus/auth.js";
 import { authenticatorOf } from "../bus/authenticator.js";
 import type { OpenBus } from "../bus/bus.js";

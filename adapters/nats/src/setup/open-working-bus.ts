@@ -1,4 +1,5 @@
-import { type DiscoveryError, toDiscoveryError } from "@rollcall/core";
+import type { DiscoveryError } from "@rollcall/core";
+import { toDiscoveryError } from "@rollcall/core/adapter";
 import type { Bus, BusEvents } from "../bus/bus.js";
 import type { Setup } from "./setup.js";
 

@@ -1,14 +1,17 @@
+import { formatEndpoint } from "@rollcall/core";
 import {
-  formatEndpoint,
+  ADAPTER_RULES,
+  type AdapterOptions,
   hasUnencodedPassword,
   type OptionRule,
   type OptionRules,
   optionRule,
   parseEndpoint,
   readOptions,
+  refuseWithClient,
   requireOption,
-} from "@rollcall/core";
-import { ADAPTER_RULES, type AdapterOptions, refuseWithClient, strayCharactersOf } from "@rollcall/core/adapter";
+  strayCharactersOf,
+} from "@rollcall/core/adapter";
 import { isAuth, type NatsAuth } from "../bus/auth.js";
 import type { NatsClient } from "../bus/bus.js";
 import { isWebSocket } from "../bus/open-client.js";

@@ -1,5 +1,5 @@
-import { isHost, isPort, type ServiceInstance } from "@rollcall/core";
-import { isText } from "@rollcall/core/adapter";
+import type { ServiceInstance } from "@rollcall/core";
+import { isHost, isPort, isText } from "@rollcall/core/adapter";
 
 /** The subjects of one service. */
 export interface Subjects {

@@ -1,4 +1,4 @@
-import { checkOptionNames, requireOption } from "@rollcall/core";
+import { checkOptionNames, requireOption } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";

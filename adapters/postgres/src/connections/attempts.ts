@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/adapter";
 import type { Connection, Dialer } from "./login.js";
 import { limited } from "./sessions.js";
 

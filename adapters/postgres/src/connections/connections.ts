@@ -1,5 +1,4 @@
-import { exponentialBackoff } from "@rollcall/core";
-import { emitWarning, idleTimeout } from "@rollcall/core/adapter";
+import { emitWarning, exponentialBackoff, idleTimeout } from "@rollcall/core/adapter";
 import { isServerFull } from "../server/capacity.js";
 import type { Server } from "../server/server.js";
 import { Attempts } from "./attempts.js";

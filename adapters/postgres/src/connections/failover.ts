@@ -1,4 +1,5 @@
-import { isDiscoveryError, shuffled } from "@rollcall/core";
+import { isDiscoveryError } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/adapter";
 import type { Host, Role } from "../url/destination.js";
 import type { Attempts } from "./attempts.js";
 import { type Connection, type Dialer, logIn } from "./login.js";

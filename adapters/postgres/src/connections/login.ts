@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import { DiscoveryError, fileError, secretText } from "@rollcall/core";
-import { PasswordBackoff } from "@rollcall/core/adapter";
+import { DiscoveryError } from "@rollcall/core";
+import { fileError, PasswordBackoff, secretText } from "@rollcall/core/adapter";
 import type { Client, ClientConfig } from "pg";
 import type { Server } from "../server/server.js";
 import type { Destination, Host } from "../url/destination.js";

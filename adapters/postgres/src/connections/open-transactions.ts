@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/adapter";
 import type { Client, PoolClient } from "pg";
 import type { CheckOut } from "./check-outs.js";
 import { Responses } from "./responses.js";

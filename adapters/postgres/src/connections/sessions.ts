@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
-import { type Clock, scheduleTimeout } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { scheduleTimeout } from "@rollcall/core/adapter";
 import type { Client } from "pg";
 import type { Request } from "./requests.js";
 import { FlowRefusedError } from "./sender.js";

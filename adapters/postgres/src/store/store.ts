@@ -1,5 +1,5 @@
-import { DiscoveryError, type OptionRules, readOptions } from "@rollcall/core";
-import { ADAPTER_RULES } from "@rollcall/core/adapter";
+import { DiscoveryError } from "@rollcall/core";
+import { ADAPTER_RULES, type OptionRules, readOptions } from "@rollcall/core/adapter";
 import {
   type DefinedStore,
   defineStore,

@@ -1,4 +1,4 @@
-import { isPort } from "@rollcall/core";
+import { isPort } from "@rollcall/core/adapter";
 import { type Encryption, encryptionOf, type PostgresTls } from "./encryption.js";
 import { type Parameters, parametersOf } from "./parameters.js";
 

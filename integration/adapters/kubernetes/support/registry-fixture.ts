@@ -1,13 +1,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type DiscoveryError,
-  exponentialBackoff,
-  isDiscoveryError,
-  type Listing,
-  type ServiceDiscovery,
-  supervise,
-} from "@rollcall/core";
+import { type DiscoveryError, isDiscoveryError, type Listing, type ServiceDiscovery, supervise } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import { type KubernetesDiscoveryOptions, kubernetesDiscovery } from "@rollcall/kubernetes";
 import { folder, kubeconfigText } from "../../../../adapters/kubernetes/test/support/kubeconfig-file.ts";
 import type { Written } from "../../../../adapters/kubernetes/test/support/objects.ts";

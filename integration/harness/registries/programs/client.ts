@@ -7,12 +7,12 @@
 import { setTimeout as pause } from "node:timers/promises";
 import {
   type Announcer,
-  exponentialBackoff,
   isDiscoveryError,
   type ServiceDiscovery,
   type ServiceInstance,
   supervise,
 } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/adapter";
 import { emit, openAdapter, readSetup } from "../../processes/parent.ts";
 import type { ClientEvent, ClientSetup } from "../client-process.ts";
 

@@ -1,7 +1,8 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import type * as Cluster from "@rollcall/cluster";
 import type * as Actors from "@rollcall/cluster/actors";
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import type { Store } from "@rollcall/core/store";
 import type { Load } from "./packages.ts";
 import { Money } from "./values.ts";

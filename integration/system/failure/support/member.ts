@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import { parseEndpoint } from "@rollcall/core";
+import { parseEndpoint } from "@rollcall/core/adapter";
 import type { ChildOptions } from "../../../harness/processes/child.ts";
 import { NodeProcess } from "../../../harness/processes/node-process.ts";
 import type { Line, Setup, View } from "./setup.ts";

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { type EntityRefs, entities } from "@rollcall/entities";
 import { deadlinesOf } from "../../../../packages/cluster/src/shutdown/shutdown-options.js";
 import { failureOf, type MisbehavingNode, type MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";

@@ -1,5 +1,6 @@
 import { ActorError, DistributedActor, type FailedSend } from "@rollcall/cluster/actors";
-import { type Random, sleep } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { between, pick } from "../misbehaving/plan.ts";
 
 /** Each key begins with its type. */

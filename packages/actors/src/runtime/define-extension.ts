@@ -1,4 +1,4 @@
-import { describeValue, detached } from "@rollcall/core";
+import { describeValue, detached } from "@rollcall/core/internal";
 import { ActorError, requireServer } from "../kernel/index.js";
 import { type ExtensionDefinition, RunningExtension } from "../kinds/extensions/index.js";
 import { type ActorSystem, actorsOf } from "./actors-of.js";

@@ -1,5 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
-import { queueMicrotask } from "@rollcall/core/internal";
+import { DeadlineTimer, queueMicrotask } from "@rollcall/core/internal";
 import { Shard, type ShardHost } from "./shard.js";
 
 /**

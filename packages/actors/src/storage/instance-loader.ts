@@ -1,4 +1,4 @@
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 import { type ActorCell, Refusal, titleOf } from "../kernel/index.js";
 import type { AlarmHook } from "./alarms/instance-alarms.js";

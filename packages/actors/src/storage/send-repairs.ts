@@ -2,7 +2,7 @@
  * Lets an operator drop or deliver one stuck *send*: a message in the outbox that is stored with its sender. The repair
  * changes the record of the sender, which is stopped meanwhile. The receiver takes no part.
  */
-import { describeThrown, wallTime } from "@rollcall/core";
+import { describeThrown, wallTime } from "@rollcall/core/internal";
 import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { type PendingSends, Refusal, titleOf } from "../kernel/index.js";
 import type { Channel, RejectedSend, Send } from "./gate/section-forms.js";

@@ -1,4 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { HostedActor, HostedGroup } from "./hosted-type.js";
 import type { LockOwner } from "./session/shard-lock.js";
 import type { StorageHost } from "./session/vitals.js";

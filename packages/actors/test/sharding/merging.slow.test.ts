@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../testkit/test/support/simulation.js";

@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { isSafeToRepeat } from "@rollcall/cluster/actors";
-import { detached, sleep } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { detached } from "@rollcall/core/adapter";
 import type { RecordId, Store } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/misbehaving-world.js";

@@ -1,4 +1,4 @@
-import { isHost } from "@rollcall/core";
+import { isHost } from "@rollcall/core/internal";
 import { type OptionSpecs, type OptionValues, UsageError } from "../command-line/command.js";
 
 /** The options of `rollcall certs`, checked. */

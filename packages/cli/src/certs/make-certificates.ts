@@ -1,6 +1,6 @@
 import { access, chmod, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import { decodeText } from "@rollcall/core";
+import { decodeText } from "@rollcall/core/internal";
 import type { Terminal } from "../terminal/terminal.js";
 import { Authority } from "./authority.js";
 import { type CertsOptions, fileName } from "./certs-options.js";

@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { type AdapterDescription, decodeText, describeThrown } from "@rollcall/core";
-import { isAdapterDescription } from "@rollcall/core/internal";
+import type { AdapterDescription } from "@rollcall/core";
+import { decodeText, describeThrown, isAdapterDescription } from "@rollcall/core/internal";
 import { INCLUDED_ADAPTERS } from "./included-adapters.js";
 
 /** An installed package whose manifest has `"rollcall": { "schemes": […] }`. */

@@ -1,6 +1,5 @@
 import { parseArgs } from "node:util";
-import { nearestNames } from "@rollcall/core";
-import { withoutLogin } from "@rollcall/core/internal";
+import { nearestNames, withoutLogin } from "@rollcall/core/internal";
 import { type OptionSpec, type OptionSpecs, type OptionValues, UsageError } from "./command.js";
 
 const HELP: OptionSpec = { type: "boolean", short: "h", help: "Print this help." };

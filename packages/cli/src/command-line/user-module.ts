@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 
 /**
  * Loads an object from a module of the user: the export of this name or the default one, or what such a function returns.

@@ -1,5 +1,5 @@
-import { isDiscoveryError, isPort, parseEndpoint } from "@rollcall/core";
-import { indent } from "@rollcall/core/internal";
+import { isDiscoveryError } from "@rollcall/core";
+import { indent, isPort, parseEndpoint } from "@rollcall/core/internal";
 import { adapterPackages, findAdapter, schemesOf } from "../command-line/adapter-packages.js";
 import { type Command, type OptionSpecs, UsageError } from "../command-line/command.js";
 import type { FileSd } from "./file-sd.js";

@@ -1,5 +1,4 @@
 import {
-  canAnnounce,
   type DiscoveryError,
   type Endpoint,
   isDiscoveryError,
@@ -8,6 +7,7 @@ import {
   supervise,
   systemClock,
 } from "@rollcall/core";
+import { canAnnounce } from "@rollcall/core/internal";
 import { UsageError } from "../command-line/command.js";
 import { Interruption } from "../terminal/interruption.js";
 import { paletteFor, type Terminal } from "../terminal/terminal.js";

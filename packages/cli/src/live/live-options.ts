@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { fileError, secretText } from "@rollcall/core";
+import { fileError, secretText } from "@rollcall/core/internal";
 import { type OptionSpecs, type OptionValues, UsageError } from "../command-line/command.js";
 import type { Token } from "./connection/management-client.js";
 import { DEFAULT_PORT, parseManagementUrl } from "./connection/management-url.js";

@@ -1,5 +1,4 @@
-import { ClusterError } from "@rollcall/membership";
-import { checkSecret, settingOf } from "@rollcall/membership/internal";
+import { ClusterError, checkSecret, settingOf } from "@rollcall/membership/internal";
 import type { UsedBackend } from "../backend/use-backend.js";
 
 /** `${NAME}`, `$(command)`, `$NAME`, `%NAME%`, `{{ name }}`, `<name>`, and references to secret stores. */

@@ -3,4 +3,4 @@
  *
  * @packageDocumentation
  */
-export * from "@rollcall/actors";
+export * from "@rollcall/actors/api/internal";

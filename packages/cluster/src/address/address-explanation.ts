@@ -1,5 +1,5 @@
 import type { AddressRule } from "@rollcall/core/address/internal";
-import type { UnansweredAddress } from "@rollcall/membership";
+import type { UnansweredAddress } from "@rollcall/membership/internal";
 
 export type { AddressRule };
 

@@ -1,4 +1,5 @@
-import { canonicalHost, type Endpoint, formatEndpoint, type Listing, type ServiceInstance } from "@rollcall/core";
+import { type Endpoint, formatEndpoint, type Listing, type ServiceInstance } from "@rollcall/core";
+import { canonicalHost } from "@rollcall/core/internal";
 import type { JoinExplanation } from "@rollcall/join/scheduler";
 
 /** How long an instance has to look like another program, in milliseconds: with clear signs, and with weak ones. */

@@ -2,8 +2,7 @@ import { createHash } from "node:crypto";
 import { readFileSync, readlinkSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { type Clock, type Endpoint, systemClock } from "@rollcall/core";
-import type { Logger } from "@rollcall/membership";
-import type { RecordOptions } from "@rollcall/membership/internal";
+import type { Logger, RecordOptions } from "@rollcall/membership/internal";
 
 type Whereabouts = Pick<RecordOptions, "container" | "places">;
 

@@ -1,4 +1,4 @@
-import { ClusterError, defaultDowning } from "@rollcall/membership";
+import { ClusterError, defaultDowning } from "@rollcall/membership/internal";
 import type { ClusterSettings } from "../settings.js";
 
 /** The settings that a backend can fill. */

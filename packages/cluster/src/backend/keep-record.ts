@@ -1,5 +1,5 @@
 import type { Clock, Endpoint } from "@rollcall/core";
-import type { Logger, UniqueNode } from "@rollcall/membership";
+import type { Logger, UniqueNode } from "@rollcall/membership/internal";
 import { type KeptLease, loadRecordKeeper, type RecordPart } from "@rollcall/membership/internal";
 import { placesOf } from "../address/places.js";
 import type { RecordSettings } from "./use-backend.js";

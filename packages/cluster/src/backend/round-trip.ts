@@ -1,6 +1,7 @@
-import { type Clock, describeThrown, systemClock } from "@rollcall/core";
+import { type Clock, systemClock } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import type { VersionedValues } from "@rollcall/core/lease";
-import { type Logger, quietLogger } from "@rollcall/membership";
+import { type Logger, quietLogger } from "@rollcall/membership/internal";
 
 /** The round trip is the shortest of the last reads. The first reads of a node can include a login, so it needs several. */
 const READS = { least: 3, most: 8 };

@@ -1,5 +1,5 @@
-import { describeThrown } from "@rollcall/core";
-import type { Logger } from "@rollcall/membership";
+import { describeThrown } from "@rollcall/core/internal";
+import type { Logger } from "@rollcall/membership/internal";
 
 const FAILURES = ["UNAVAILABLE", "TIMED_OUT", "MISCONFIGURED", "UNAUTHENTICATED", "FORBIDDEN"];
 /** The maximum number of remedies that are kept. Warnings with further ones pass as they are. */

@@ -3,4 +3,4 @@
  *
  * @packageDocumentation
  */
-export * from "@rollcall/actors/extension";
+export * from "@rollcall/actors/extension/internal";

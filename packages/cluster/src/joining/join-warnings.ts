@@ -1,6 +1,7 @@
-import { type Clock, DeadlineTimer, formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
+import { type Clock, formatEndpoint, type ServiceDiscovery } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { JoinExplanation } from "@rollcall/join/scheduler";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 import { type JoiningNode, joinAdvice, mayBeSplit, unreachedAdvice } from "./join-diagnosis.js";
 import { joinFacts, nameSome } from "./join-facts.js";
 import { VacantAddresses } from "./vacant-addresses.js";

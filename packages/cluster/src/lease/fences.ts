@@ -1,8 +1,9 @@
-import type { FenceFloor, FenceSource } from "@rollcall/actors";
-import { type Clock, DeadlineTimer, exponentialBackoff, type Random, sleep } from "@rollcall/core";
-import { describeWithCauses } from "@rollcall/core/internal";
+import type { FenceFloor, FenceSource } from "@rollcall/actors/api/internal";
+import type { Clock, Random } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { DeadlineTimer, describeWithCauses, exponentialBackoff } from "@rollcall/core/internal";
 import type { Lease } from "@rollcall/core/lease";
-import type { ClusterChange, Logger } from "@rollcall/membership";
+import type { ClusterChange, Logger } from "@rollcall/membership/internal";
 import { guardedAcquire, guardedRelease } from "@rollcall/membership/internal";
 
 /** How many owners can follow each other between two tokens. */

@@ -1,7 +1,8 @@
-import { type Clock, detached, type Random, sleep } from "@rollcall/core";
-import { describeWithCauses } from "@rollcall/core/internal";
+import type { Clock, Random } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { describeWithCauses, detached } from "@rollcall/core/internal";
 import type { Lease } from "@rollcall/core/lease";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 
 /** A failure is reported until the next check, so that one follows sooner. */
 const PAUSE_MS = { passed: 60_000, failed: 5_000 };

@@ -1,6 +1,5 @@
 import type { HeldLease } from "@rollcall/core/lease";
-import { ClusterError } from "@rollcall/membership";
-import { requireArgument } from "@rollcall/membership/internal";
+import { ClusterError, requireArgument } from "@rollcall/membership/internal";
 
 export interface LeaseOptions {
   /** Gives up waiting. Does not release a lease that is held. */

@@ -1,6 +1,7 @@
-import { type Clock, exponentialBackoff, type Random } from "@rollcall/core";
+import type { Clock, Random } from "@rollcall/core";
+import { exponentialBackoff } from "@rollcall/core/internal";
 import type { HeldLease, Lease } from "@rollcall/core/lease";
-import type { LeaseState, Logger, UniqueNode } from "@rollcall/membership";
+import type { LeaseState, Logger, UniqueNode } from "@rollcall/membership/internal";
 import { KeptLease } from "@rollcall/membership/internal";
 import type { ClusterSettings } from "../settings.js";
 import { Fences } from "./fences.js";

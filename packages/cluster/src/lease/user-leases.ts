@@ -1,8 +1,7 @@
-import { exponentialBackoff, isDiscoveryError, sleep } from "@rollcall/core";
-import { describeWithCauses } from "@rollcall/core/internal";
+import { isDiscoveryError, sleep } from "@rollcall/core";
+import { describeWithCauses, exponentialBackoff } from "@rollcall/core/internal";
 import type { HeldLease } from "@rollcall/core/lease";
-import { ClusterError } from "@rollcall/membership";
-import { guardedAcquire, guardedRelease, requireArgument } from "@rollcall/membership/internal";
+import { ClusterError, guardedAcquire, guardedRelease, requireArgument } from "@rollcall/membership/internal";
 import type { FencesContext } from "./fences.js";
 
 /** Pause after a failed request. */

@@ -1,5 +1,11 @@
 import type { TurnScheduler } from "@rollcall/core/internal";
-import type { LeadershipChange, Member, Membership, MembershipChange, ReachabilityChange } from "@rollcall/membership";
+import type {
+  LeadershipChange,
+  Member,
+  Membership,
+  MembershipChange,
+  ReachabilityChange,
+} from "@rollcall/membership/internal";
 
 /** The complete state. The first event of a subscription, and the one after `lagged`. */
 export interface SnapshotEvent {

@@ -1,4 +1,4 @@
-import type { Connection, Listener, Transport } from "@rollcall/membership";
+import type { Connection, Listener, Transport } from "@rollcall/membership/internal";
 import type { ClusterSettings } from "../settings.js";
 
 type Accept = (connection: Connection) => void;

@@ -1,5 +1,5 @@
 import { type Clock, type Endpoint, formatEndpoint } from "@rollcall/core";
-import type { ClusterChange, ClusterShell, Logger, MemberProcess } from "@rollcall/membership";
+import type { ClusterChange, ClusterShell, Logger, MemberProcess } from "@rollcall/membership/internal";
 import { PACKET_SIZE_HINT } from "@rollcall/membership/internal";
 import { causeOf } from "./recent-changes.js";
 

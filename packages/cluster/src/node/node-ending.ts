@@ -1,6 +1,6 @@
-import { type Clock, DeadlineTimer, detached, type Timer } from "@rollcall/core";
-import { callSafely } from "@rollcall/core/internal";
-import type { Listener, Logger } from "@rollcall/membership";
+import type { Clock, Timer } from "@rollcall/core";
+import { callSafely, DeadlineTimer, detached } from "@rollcall/core/internal";
+import type { Listener, Logger } from "@rollcall/membership/internal";
 import type { Composition } from "./composition.js";
 import type { NodeParts } from "./node-parts.js";
 

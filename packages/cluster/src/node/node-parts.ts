@@ -1,7 +1,6 @@
 import type { ActorHost } from "@rollcall/actors/host/internal";
 import type { JoinScheduler } from "@rollcall/join/scheduler";
-import type { ClusterShell, UniqueNode } from "@rollcall/membership";
-import type { FatalLossWatch, nodeSituation } from "@rollcall/membership/internal";
+import type { ClusterShell, FatalLossWatch, nodeSituation, UniqueNode } from "@rollcall/membership/internal";
 import type { Protection } from "../access/protection.js";
 import type { AddressWatch } from "../address/address-watch.js";
 import type { SelfAnnouncement } from "../address/self-announcement.js";

@@ -1,5 +1,5 @@
 import { type Clock, systemClock } from "@rollcall/core";
-import type { MemberProcess } from "@rollcall/membership";
+import type { MemberProcess } from "@rollcall/membership/internal";
 import { readProcess } from "@rollcall/membership/internal";
 
 /** The host name and id of this process. Undefined in a simulation, which must not depend on the machine. */

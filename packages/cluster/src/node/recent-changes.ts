@@ -1,5 +1,5 @@
 import type { Clock } from "@rollcall/core";
-import type { ClusterChange, ClusterShell, MemberStatus, Reachability } from "@rollcall/membership";
+import type { ClusterChange, ClusterShell, MemberStatus, Reachability } from "@rollcall/membership/internal";
 
 /** A change that this node has seen. */
 export interface RecentChange {

@@ -1,5 +1,5 @@
 import type { DrainingStreams } from "@rollcall/actors/internal";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 import type { Termination } from "./node-ending.js";
 
 /** What `gracefulShutdown` needs of a node. */

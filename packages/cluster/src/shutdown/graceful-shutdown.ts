@@ -1,4 +1,4 @@
-import { describeValue, detached } from "@rollcall/core";
+import { describeValue, detached } from "@rollcall/core/internal";
 import type { ClusterSystem } from "../control/cluster-system.js";
 import type { Termination } from "../node/node-ending.js";
 import { stderrLogger } from "../stderr-logger.js";

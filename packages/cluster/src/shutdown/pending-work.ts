@@ -1,4 +1,4 @@
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 
 /** The promises that the program has handed to the shutdown. */
 export class PendingWork {

@@ -1,6 +1,6 @@
 import type { AddressInfo } from "node:net";
 import { sleep, systemClock } from "@rollcall/core";
-import { isClusterError, type Logger } from "@rollcall/membership";
+import { isClusterError, type Logger } from "@rollcall/membership/internal";
 import type { Stopping } from "../node/stopping.js";
 import { stderrLogger } from "../stderr-logger.js";
 import { isSurvivedWait } from "./ended-waits.js";

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
-import { describeValue, type OptionRules, optionRule, readOptions } from "@rollcall/core";
-import { ClusterError } from "@rollcall/membership";
+import { describeValue, type OptionRules, optionRule, readOptions } from "@rollcall/core/internal";
+import { ClusterError } from "@rollcall/membership/internal";
 import { isServer, type ShutdownServer } from "./servers.js";
 
 /** Options of `gracefulShutdown`. */

@@ -1,6 +1,6 @@
 import type { DrainingStreams } from "@rollcall/actors/internal";
 import { systemClock as clock, sleep } from "@rollcall/core";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 import type { Termination } from "../node/node-ending.js";
 import { HttpTraffic } from "./http-traffic.js";
 import { PendingWork } from "./pending-work.js";

@@ -1,5 +1,5 @@
 import type { Listing } from "@rollcall/core";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 
 /** The usual names of the files that `node --test` runs. */
 const TEST_FILE = /([._-](test|spec)|[\\/]test(-[^\\/]+)?)\.[cm]?[jt]s$/;

@@ -1,5 +1,5 @@
 import type { Clock } from "@rollcall/core";
-import { quietLogger } from "@rollcall/membership";
+import { quietLogger } from "@rollcall/membership/internal";
 import { SimulatedLeases, seededRandom, VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 import { Fences } from "../../src/lease/fences.js";

@@ -1,11 +1,6 @@
 import { type ClusterSettings, type ClusterSystem, defaultSettings } from "@rollcall/cluster";
-import {
-  DiscoveryError,
-  type InMemoryDiscovery,
-  inMemoryDiscovery,
-  type ServiceDiscovery,
-  shuffled,
-} from "@rollcall/core";
+import { DiscoveryError, type InMemoryDiscovery, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/adapter";
 import { seededRandom } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { forAllSeeds, forEachSeed } from "../../../membership/test/support/seeds.js";

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import type { inMemoryLease } from "@rollcall/core/lease";
 import { SimulatedCluster, SimulatedLeases } from "@rollcall/testkit";
 

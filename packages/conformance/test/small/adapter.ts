@@ -8,8 +8,8 @@ import {
   type SessionRequest,
   sleep,
   systemClock,
-  toDiscoveryError,
 } from "@rollcall/core";
+import { toDiscoveryError } from "@rollcall/core/adapter";
 import { type Access, Connection } from "./connection.ts";
 
 export interface SmallOptions extends Access {

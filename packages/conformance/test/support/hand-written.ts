@@ -4,12 +4,11 @@ import {
   DiscoveryError,
   type DiscoveryRequest,
   formatEndpoint,
-  isHost,
-  isPort,
   type Listing,
   type ServiceDiscovery,
   type ServiceInstance,
 } from "@rollcall/core";
+import { isHost, isPort } from "@rollcall/core/adapter";
 import { HandWrittenSubscription } from "./hand-written-subscription.js";
 import type { Servers } from "./login.js";
 import { encode, keyOf, type Registry } from "./registry.js";

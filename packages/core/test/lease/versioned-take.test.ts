@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../../testkit/src/virtual-clock.js";
-import { wallTime } from "../../src/index.js";
+import { wallTime } from "../../src/adapter/index.js";
 import { type LeaseRecord, versionedTake } from "../../src/lease/index.js";
 
 /** One record, and a process that takes it. The server's clock can be ahead. */

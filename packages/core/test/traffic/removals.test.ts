@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { entriesOf, removed } from "../../src/adapter/index.js";
+import { entriesOf, removed, sameListing } from "../../src/adapter/index.js";
 import {
   debounce,
   defineDiscovery,
@@ -11,7 +11,6 @@ import {
   map,
   merge,
   type ServiceDiscovery,
-  sameListing,
 } from "../../src/index.js";
 import { prefer } from "../../src/traffic/index.js";
 import { ServiceWatch } from "../../src/traffic/internal.js";

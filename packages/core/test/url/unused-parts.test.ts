@@ -1,8 +1,10 @@
-import { type AdapterDescription, discoveryFromUrl, inMemoryDiscovery, optionRule, readOptions } from "@rollcall/core";
+import { type AdapterDescription, discoveryFromUrl, inMemoryDiscovery } from "@rollcall/core";
 import {
   applicationUrl,
   checkUnusedParts,
   connectionStringRule,
+  optionRule,
+  readOptions,
   unusedPartsOf,
   unusedVariables,
 } from "@rollcall/core/adapter";

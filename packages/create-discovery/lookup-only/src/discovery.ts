@@ -1,12 +1,5 @@
-import {
-  type DefinedDiscovery,
-  DiscoveryError,
-  defineDiscovery,
-  type InstanceLike,
-  type OptionRules,
-  optionRule,
-  readOptions,
-} from "@rollcall/core";
+import { type DefinedDiscovery, DiscoveryError, defineDiscovery, type InstanceLike } from "@rollcall/core";
+import { type OptionRules, optionRule, readOptions } from "@rollcall/core/adapter";
 
 export interface MyRegistryDiscoveryOptions {
   /** Where my-registry answers, such as `http://127.0.0.1:8080`. */

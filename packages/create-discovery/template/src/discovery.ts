@@ -6,11 +6,9 @@ import {
   defineDiscovery,
   formatEndpoint,
   type InstanceLike,
-  type OptionRules,
-  optionRule,
-  readOptions,
   type ServiceInstance,
 } from "@rollcall/core";
+import { type OptionRules, optionRule, readOptions } from "@rollcall/core/adapter";
 
 export interface MyRegistryDiscoveryOptions {
   /** Where my-registry answers, such as `http://127.0.0.1:8080`. */

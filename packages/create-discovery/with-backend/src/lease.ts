@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
-import { DiscoveryError, type OptionRules, optionRule, readOptions } from "@rollcall/core";
+import { DiscoveryError } from "@rollcall/core";
+import { type OptionRules, optionRule, readOptions } from "@rollcall/core/adapter";
 import { type DefinedLease, defineLease, LEASE_DEFAULTS, nextToken } from "@rollcall/core/lease";
 import type { MyRegistryDiscoveryOptions } from "./discovery.js";
 

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { isPlaceholder } from "@rollcall/cluster/internal";
-import { secretText } from "@rollcall/core";
+import { secretText } from "@rollcall/core/internal";
 import type { ManagementRequest } from "../http/exchange.js";
 
 /** The token that clients have to send, or a function that returns it for each request. */

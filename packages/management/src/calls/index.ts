@@ -1,6 +1,6 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/internal";
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import { CallRecorder } from "./call-recorder.js";
 
 export type { CallRecorder } from "./call-recorder.js";

@@ -1,7 +1,6 @@
 import { type ActorErrorCode, isActorError } from "@rollcall/cluster/actors";
 import { entityOf, isExpectedError } from "@rollcall/cluster/internal";
-import { describeThrown } from "@rollcall/core";
-import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
+import { describeThrown, excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import type { CallFailure } from "../reports.js";
 import { FrequentNames } from "./frequent-names.js";
 import { CountedMethod, TwoMinutes } from "./method-record.js";

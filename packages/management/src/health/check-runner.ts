@@ -1,7 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { type ActorServices, actorsOf, type ReadinessChecks, ReadinessGate } from "@rollcall/cluster/internal";
-import { detached, sleep } from "@rollcall/core";
-import { backoffMs } from "@rollcall/core/internal";
+import { sleep } from "@rollcall/core";
+import { backoffMs, detached } from "@rollcall/core/internal";
 import type { CheckReport } from "../reports.js";
 
 /** The pause between two runs of the checks doubles within these limits, in milliseconds. */

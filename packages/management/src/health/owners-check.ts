@@ -1,6 +1,7 @@
 import type { ClusterSystem } from "@rollcall/cluster";
 import { actorsOf, ownersReachable } from "@rollcall/cluster/internal";
-import { detached, sleep, systemClock } from "@rollcall/core";
+import { sleep, systemClock } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import type { CheckReport } from "../reports.js";
 
 /** After this time, the node is ready although calls may still wait for their owners. In milliseconds. */

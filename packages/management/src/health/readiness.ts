@@ -1,7 +1,6 @@
 import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
 import { actorsOf } from "@rollcall/cluster/internal";
-import { describeThrown } from "@rollcall/core";
-import { callSafely, withoutSecrets } from "@rollcall/core/internal";
+import { callSafely, describeThrown, withoutSecrets } from "@rollcall/core/internal";
 import { endSignalOf } from "../end-signal.js";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";
 import { CheckRunner } from "./check-runner.js";

@@ -1,6 +1,5 @@
 import { ClusterError, type ClusterSystem } from "@rollcall/cluster";
-import { checkOptionNames } from "@rollcall/core";
-import { requireSameVersion } from "@rollcall/core/internal";
+import { checkOptionNames, requireSameVersion } from "@rollcall/core/internal";
 import { register } from "prom-client";
 import type { MetricsRegistry } from "./metrics-registry.js";
 import { RegisteredMetrics } from "./registered-metrics.js";

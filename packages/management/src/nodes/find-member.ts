@@ -1,5 +1,5 @@
 import { type ClusterSystem, type Member, Node } from "@rollcall/cluster";
-import { canonicalHost } from "@rollcall/core";
+import { canonicalHost } from "@rollcall/core/internal";
 import { ManagementError } from "../management-error.js";
 
 const WANTED = "use host:port, or system@host:port#id as in GET /members";

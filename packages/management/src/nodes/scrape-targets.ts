@@ -1,6 +1,7 @@
 import { unescape as percentDecoded } from "node:querystring";
 import type { ClusterSystem, Member } from "@rollcall/cluster";
-import { formatEndpoint, isPort } from "@rollcall/core";
+import { formatEndpoint } from "@rollcall/core";
+import { isPort } from "@rollcall/core/internal";
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
 import type { ManagementPlace, TargetGroup } from "../reports.js";

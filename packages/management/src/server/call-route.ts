@@ -1,7 +1,6 @@
 import { isActorError } from "@rollcall/cluster/actors";
 import { actorsOf, operatedTypes } from "@rollcall/cluster/internal";
-import { describeThrown } from "@rollcall/core";
-import { enumerate, excerpt } from "@rollcall/core/internal";
+import { describeThrown, enumerate, excerpt } from "@rollcall/core/internal";
 import { ManagementError, type ManagementErrorCode } from "../management-error.js";
 import type { CallReport } from "../reports.js";
 import { type Route, type RouteContext, readBody } from "./route.js";

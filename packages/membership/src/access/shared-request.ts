@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, detached } from "@rollcall/core/internal";
 
 /** A few requests may follow each other at once. After them, one is sent in each interval, in milliseconds. */
 const RATE = { burst: 4, intervalMs: 250 };

@@ -1,4 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import { isLiving } from "../members/member.js";
 import type { Membership } from "../members/membership.js";
 import type { UniqueNode } from "../members/node.js";

@@ -1,4 +1,4 @@
-import { checkOptionNames } from "@rollcall/core";
+import { checkOptionNames } from "@rollcall/core/internal";
 import { ClusterError, requireArgument } from "../cluster-error.js";
 
 /** Waiting times of the strategies that let one side of a partition survive. */

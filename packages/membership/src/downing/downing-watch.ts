@@ -1,5 +1,4 @@
-import { describeThrown } from "@rollcall/core";
-import { disown } from "@rollcall/core/internal";
+import { describeThrown, disown } from "@rollcall/core/internal";
 import type { DecidingLease } from "../lease/kept-lease.js";
 import { LateAcquisition } from "../lease/late-acquisition.js";
 import type { Logger } from "../logging/logger.js";

@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { Logger } from "../logging/logger.js";
 import type { Member } from "../members/member.js";
 import { Membership } from "../members/membership.js";

@@ -1,4 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import {
   type Evidence,
   readSwimMessage,

@@ -1,5 +1,5 @@
-import { type Clock, DeadlineTimer, wallTime } from "@rollcall/core";
-import { PauseDetector } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, PauseDetector, wallTime } from "@rollcall/core/internal";
 import type { Logger } from "../logging/logger.js";
 
 /** A timer that is this late shows a block, in milliseconds. */

@@ -1,4 +1,5 @@
-import { type Random, shuffled } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/internal";
 import type { Convergence } from "../members/convergence.js";
 import { type Digest, digestKey, sameDigest } from "../members/digest.js";
 import { isAvailable, type Member, statusRank } from "../members/member.js";

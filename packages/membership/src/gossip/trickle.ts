@@ -1,4 +1,5 @@
-import { type Random, shuffled } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/internal";
 import type { MembershipSettings } from "../settings/membership-settings.js";
 
 export interface TrickleOptions extends Pick<MembershipSettings["gossip"], "intervalMs" | "jitter" | "minIntervalMs"> {

@@ -3,7 +3,8 @@
  * wrap nothing: the caller gets the registry's own `HeldLease`, with all its guarantees. Both run outside any
  * `AsyncLocalStorage` context.
  */
-import { type Clock, detached } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import type { AcquireRequest, HeldLease, Lease } from "@rollcall/core/lease";
 import type { Logger } from "../logging/logger.js";
 

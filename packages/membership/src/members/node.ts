@@ -1,4 +1,5 @@
-import { canonicalHost, type Endpoint, formatEndpoint, isHost, isPort, parseEndpoint } from "@rollcall/core";
+import { type Endpoint, formatEndpoint } from "@rollcall/core";
+import { canonicalHost, isHost, isPort, parseEndpoint } from "@rollcall/core/internal";
 import { ClusterError } from "../cluster-error.js";
 
 /** The address with its host in canonical form. A listing or a program can spell a host in another way. */

@@ -1,5 +1,5 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
-import { PauseDetector } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, PauseDetector } from "@rollcall/core/internal";
 import type { SwimOptions } from "@rollcall/swim";
 import { DowningWatch } from "../downing/downing-watch.js";
 import { Gossip, type GossipContext } from "../gossip/gossip.js";

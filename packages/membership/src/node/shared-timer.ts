@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer, type Timer } from "@rollcall/core";
+import type { Clock, Timer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 
 /**
  * Timers count whole milliseconds and may fire a fraction too early. A wait longer than this, in milliseconds, is

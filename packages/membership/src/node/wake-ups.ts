@@ -1,4 +1,5 @@
-import { type Clock, wallTime } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 
 /** A clock that reports how late each of its timers is. A measurement then needs no timer that wakes an idle process. */
 export function reportingWakeUps(clock: Clock, report: (lateMs: number) => void): Clock {

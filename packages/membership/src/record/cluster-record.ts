@@ -1,4 +1,4 @@
-import { isHost, isPort } from "@rollcall/core";
+import { isHost, isPort } from "@rollcall/core/internal";
 import type { NodePromise } from "./promise.js";
 
 /** The version of the stored format of the cluster record. See docs/internals/cluster-record.md. */

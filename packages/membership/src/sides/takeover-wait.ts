@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, detached } from "@rollcall/core/internal";
 import { isLiving, type MemberChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
 import type { DowningStrategy } from "../settings/downing-strategy.js";

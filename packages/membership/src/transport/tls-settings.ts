@@ -1,12 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import {
-  checkValues,
-  type Endpoint,
-  nearestNames,
-  type OptionRule,
-  type OptionRules,
-  optionRule,
-} from "@rollcall/core";
+import type { Endpoint } from "@rollcall/core";
+import { checkValues, nearestNames, type OptionRule, type OptionRules, optionRule } from "@rollcall/core/internal";
 import { ClusterError } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
 import type { SecretFile } from "../secrets.js";

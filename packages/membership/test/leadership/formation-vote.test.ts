@@ -1,4 +1,5 @@
-import { type Random, shuffled } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/adapter";
 import { seededRandom } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import type { BallotMessage, VoteMessage } from "../../src/gossip/gossip-codec.js";

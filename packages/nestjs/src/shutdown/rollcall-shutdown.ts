@@ -1,5 +1,5 @@
 import { ClusterError } from "@rollcall/cluster";
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 import type { ApplicationWork } from "./application-work.js";
 
 /** The shutdown of the application, for its providers. `RollcallModule` provides it. */

@@ -1,4 +1,5 @@
-import { type Random, shuffled } from "@rollcall/core";
+import type { Random } from "@rollcall/core";
+import { shuffled } from "@rollcall/core/internal";
 import { between } from "../seeded-random.js";
 import type { Happening, Operation } from "./operation.js";
 

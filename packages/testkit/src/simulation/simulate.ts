@@ -1,5 +1,5 @@
 import { ClusterError, type ClusterSettings, type ClusterSystem } from "@rollcall/cluster";
-import { checkOptionNames } from "@rollcall/core";
+import { checkOptionNames } from "@rollcall/core/internal";
 import type { Invariant, Scene, Violation } from "./invariant.js";
 import { makeScenario } from "./make-scenario.js";
 import type { Operation } from "./operation.js";

@@ -1,5 +1,5 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
-import { Queue, type TurnScheduler, type Work } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, Queue, type TurnScheduler, type Work } from "@rollcall/core/internal";
 
 /** If the other node acknowledges nothing for so long, its calls start although there is no room. In milliseconds. */
 const STALL_MS = 1_000;

@@ -1,6 +1,6 @@
 import type { Timer } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import type { TerminationReason } from "../definition/distributed-actor.js";
 import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
 import { type ActorError, notBegun } from "../errors/actor-error.js";

@@ -1,4 +1,4 @@
-import { checkOptionNames, describeValue } from "@rollcall/core";
+import { checkOptionNames, describeValue } from "@rollcall/core/internal";
 import { ActorError, Refusal } from "../errors/actor-error.js";
 import type { ActorClass, ActorContract } from "./actor-class.js";
 import { type AnyActor, type MethodsOf, NAMES, QUERIES } from "./distributed-actor.js";

@@ -1,4 +1,5 @@
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 import { type ActorErrorCode, isActorError, isPassedOn } from "../errors/actor-error.js";
 import { cannotResume, type ListCursor, type StreamPart } from "./stream-part.js";

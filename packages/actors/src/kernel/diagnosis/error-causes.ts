@@ -1,6 +1,5 @@
 /** How the causes of an error cross nodes: as a list of descriptions, the nearest cause first. */
-import { describeThrown } from "@rollcall/core";
-import { withoutSecrets } from "@rollcall/core/internal";
+import { describeThrown, withoutSecrets } from "@rollcall/core/internal";
 
 const MAX_CAUSES = 5;
 /** Maximum length of each string of a cause, in characters. */

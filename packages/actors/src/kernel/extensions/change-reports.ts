@@ -1,4 +1,4 @@
-import type { ClusterChange } from "@rollcall/membership";
+import type { ClusterChange } from "@rollcall/membership/internal";
 import { isLiving } from "@rollcall/membership/internal";
 import type { Inbox } from "../wire/inbox.js";
 import type { ExtensionHooks } from "./extension-hooks.js";

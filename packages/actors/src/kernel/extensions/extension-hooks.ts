@@ -1,6 +1,5 @@
-import { describeThrown } from "@rollcall/core";
-import { callSafely, disown } from "@rollcall/core/internal";
-import type { Logger } from "@rollcall/membership";
+import { callSafely, describeThrown, disown } from "@rollcall/core/internal";
+import type { Logger } from "@rollcall/membership/internal";
 import type { HandoverTally } from "./handover-tally.js";
 
 /** Sending more than this does not prolong a leave, because the program may never stop sending. In bytes. */

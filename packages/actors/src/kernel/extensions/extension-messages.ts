@@ -1,5 +1,5 @@
 import { disown } from "@rollcall/core/internal";
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import type { ExtensionHooks } from "./extension-hooks.js";
 

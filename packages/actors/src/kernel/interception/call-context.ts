@@ -1,5 +1,5 @@
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 import { ActorError } from "../errors/actor-error.js";
 import { badInput, invalidInput } from "../errors/bad-input.js";
 

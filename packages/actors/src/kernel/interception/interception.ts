@@ -1,5 +1,5 @@
 import type { Clock } from "@rollcall/core";
-import type { Logger, UniqueNode } from "@rollcall/membership";
+import type { Logger, UniqueNode } from "@rollcall/membership/internal";
 import { type ActorCall, CHANNELS, publish } from "./call-channels.js";
 import type { CallCounter } from "./call-tally.js";
 import { type CallLimits, InterceptorChain, type InterceptorChainContext } from "./interceptor-chain.js";

@@ -1,6 +1,6 @@
 import type { Clock } from "@rollcall/core";
 import { disown } from "@rollcall/core/internal";
-import type { Logger } from "@rollcall/membership";
+import type { Logger } from "@rollcall/membership/internal";
 import { limitWait } from "@rollcall/membership/internal";
 import { ActorError, type ActorErrorCode } from "../errors/actor-error.js";
 import { titleOf } from "../errors/actor-title.js";

@@ -1,4 +1,5 @@
-import { detached, type Timer } from "@rollcall/core";
+import type { Timer } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import type { CellStorage } from "../calls/delivery.js";
 import type { ActorRuntimeContext } from "../definition/actor-runtime-context.js";
 import { cannotResume } from "../definition/stream-part.js";

@@ -1,7 +1,7 @@
-import { type Clock, describeValue, detached, wallTime } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
 import type { TurnScheduler } from "@rollcall/core/internal";
-import { queueMicrotask } from "@rollcall/core/internal";
-import type { UniqueNode } from "@rollcall/membership";
+import { describeValue, detached, queueMicrotask, wallTime } from "@rollcall/core/internal";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { shutDown, unknownActor } from "../calls/call-errors.js";
 import type { CalledActors, Delivery, TerminationListener } from "../calls/delivery.js";
 import { adopt, scopeOf } from "../calls/received-calls.js";

@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 
 /** Time after which a hook that still runs is reported, in milliseconds. */
 const SLOW_MS = 30_000;

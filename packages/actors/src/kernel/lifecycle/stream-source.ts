@@ -1,5 +1,6 @@
-import { DeadlineTimer, sleep } from "@rollcall/core";
-import type { UniqueNode } from "@rollcall/membership";
+import { sleep } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { unknownActor } from "../calls/call-errors.js";
 import { DistributedActor } from "../definition/distributed-actor.js";
 import { type LastPart, type ListCursor, READ_MS, type StreamPart } from "../definition/stream-part.js";

@@ -1,4 +1,4 @@
-import { describeThrown, wallTime } from "@rollcall/core";
+import { describeThrown, wallTime } from "@rollcall/core/internal";
 import type { StoredAlarm, StoredRecord } from "@rollcall/core/store";
 import { DistributedActor, Refusal, titleOf } from "../../kernel/index.js";
 import {

@@ -1,4 +1,4 @@
-import { checkOptionNames, checkValues, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, optionRule } from "@rollcall/core/internal";
 import {
   type ActorClass,
   ActorError,

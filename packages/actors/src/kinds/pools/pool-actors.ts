@@ -1,5 +1,5 @@
 import { Candidate, Chooser, Level, type Outcome } from "@rollcall/core/traffic/internal";
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { isLiving } from "@rollcall/membership/internal";
 import { ActorId, type ActorServices, actorId, type Target } from "../../kernel/index.js";
 import { DRAINING_KEY, UNPROVEN_KEY } from "../../sharding/index.js";

@@ -1,4 +1,4 @@
-import { checkOptionNames, checkValues, describeValue, type OptionRules, optionRule } from "@rollcall/core";
+import { checkOptionNames, checkValues, describeValue, type OptionRules, optionRule } from "@rollcall/core/internal";
 import { ActorError, type AnyActor, type MethodsOf } from "../../kernel/index.js";
 
 /**

@@ -1,5 +1,6 @@
-import { detached, type Timer } from "@rollcall/core";
-import type { UniqueNode } from "@rollcall/membership";
+import type { Timer } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { ActorError, type ActorServices, notBegun, type PendingCall } from "../../kernel/index.js";
 import type { Mailboxes, MailboxListener } from "./mailboxes.js";
 import type { PoolActors, PooledActor } from "./pool-actors.js";

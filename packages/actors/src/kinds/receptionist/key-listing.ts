@@ -1,4 +1,4 @@
-import { type ConflatingChannel, conflatingChannel } from "@rollcall/core";
+import { type ConflatingChannel, conflatingChannel } from "@rollcall/core/internal";
 import type { ActorRef } from "../../kernel/index.js";
 import type { Registration } from "./registration-log.js";
 

@@ -1,4 +1,4 @@
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 import { type ActorRef, type AnyActor, invalidInput, type RUNTIME } from "../../kernel/index.js";
 
 declare const ACTOR_TYPE: unique symbol;

@@ -1,6 +1,5 @@
-import { DeadlineTimer, detached } from "@rollcall/core";
-import { queueMicrotask } from "@rollcall/core/internal";
-import type { Member } from "@rollcall/membership";
+import { DeadlineTimer, detached, queueMicrotask } from "@rollcall/core/internal";
+import type { Member } from "@rollcall/membership/internal";
 import { isLiving, Waits } from "@rollcall/membership/internal";
 import {
   ActorError,

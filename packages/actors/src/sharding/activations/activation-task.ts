@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import { inScope, type OutputScope, outputScope } from "../../kernel/index.js";
 
 /** What an `ActivationTask` needs from the `Activation` of the worker whose `run` it executes. */

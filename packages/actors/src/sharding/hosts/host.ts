@@ -1,4 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
 import type { Illness, StorageHost, Vitals } from "../../storage/index.js";
 import { HostMachine, type ProgramFault, type RestReason } from "./host-machine.js";

@@ -1,5 +1,5 @@
-import { detached, sleep } from "@rollcall/core";
-import { Queue } from "@rollcall/core/internal";
+import { sleep } from "@rollcall/core";
+import { detached, Queue } from "@rollcall/core/internal";
 import type { ActorServices } from "../../kernel/index.js";
 
 /**

@@ -1,4 +1,4 @@
-import { DeadlineTimer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { OwnerGuard } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../kernel/index.js";
 import type { OwnershipMachine } from "../grants/ownership-machine.js";

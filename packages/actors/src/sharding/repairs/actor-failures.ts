@@ -1,5 +1,5 @@
-import { type Clock, describeThrown } from "@rollcall/core";
-import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { describeThrown, excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
 import { describeCauses, type GroupWatcher, isStoreRefusal, movingWork } from "../../kernel/index.js";
 import { NewerFormatError } from "../../storage/index.js";
 import type { EntityFailure } from "./entity-operations.js";

@@ -1,4 +1,5 @@
-import { type Clock, type Random, wallTime } from "@rollcall/core";
+import type { Clock, Random } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import { afterFailure, begunAttempt, type HungTasks, LAST_RETRY_MS } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import { type SetAlarm, taskOfAlarm } from "../gate/stored-state.js";

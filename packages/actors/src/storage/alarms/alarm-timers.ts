@@ -1,5 +1,5 @@
-import { type Clock, type Timer, wallTime } from "@rollcall/core";
-import { Queue } from "@rollcall/core/internal";
+import type { Clock, Timer } from "@rollcall/core";
+import { Queue, wallTime } from "@rollcall/core/internal";
 import { afterFailure, LAST_RETRY_MS, type Task } from "../../kernel/index.js";
 
 /** How far ahead alarms get timers in memory, in milliseconds. Later alarms stay only in the store. */

@@ -1,4 +1,5 @@
-import { type Clock, describeValue, wallTime } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { describeValue, wallTime } from "@rollcall/core/internal";
 import { type ActorError, type AlarmAttempt, invalidInput, type OutputScope, outputScope } from "../../kernel/index.js";
 import type { Writable } from "../gate/output-gate.js";
 import { BACKGROUND_ALARM } from "../gate/sections.js";

@@ -1,5 +1,5 @@
-import { type Clock, DeadlineTimer } from "@rollcall/core";
-import { PauseDetector } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, PauseDetector } from "@rollcall/core/internal";
 
 /** How often the node checks whether its process has stood still, in milliseconds. */
 const TICK_MS = 1_000;

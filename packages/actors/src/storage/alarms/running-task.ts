@@ -1,4 +1,5 @@
-import { type Clock, detached, wallTime } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { detached, wallTime } from "@rollcall/core/internal";
 import { inScope, type OutputScope, outputScope, type TaskRun } from "../../kernel/index.js";
 import { describeItem } from "../gate/item.js";
 import { type SetAlarm, taskOfAlarm } from "../gate/stored-state.js";

@@ -1,6 +1,6 @@
-import { DeadlineTimer, wallTime } from "@rollcall/core";
+import { DeadlineTimer, wallTime } from "@rollcall/core/internal";
 import type { StoredAlarm } from "@rollcall/core/store";
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import {
   type ActorError,
   type ActorServices,

@@ -1,5 +1,6 @@
-import { type Clock, detached, sleep } from "@rollcall/core";
-import { Queue } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { detached, Queue } from "@rollcall/core/internal";
 import { afterFailure } from "../../kernel/index.js";
 
 /**

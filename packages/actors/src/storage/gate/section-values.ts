@@ -1,4 +1,5 @@
-import { type Clock, describeThrown } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import {
   ActorError,
   badInput,

@@ -2,7 +2,7 @@
  * Counts the attempts to run a worker in the worker's own record. So a worker that crashes its process backs off even
  * if no host has survived to remember the crash.
  */
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import { type ActorRuntimeContext, type Attempts, begunAttempt } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 

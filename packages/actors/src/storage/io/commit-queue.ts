@@ -1,5 +1,5 @@
-import { type Clock, DeadlineTimer, describeThrown, type Timer } from "@rollcall/core";
-import { blameOf, isReadOnly } from "@rollcall/core/internal";
+import type { Clock, Timer } from "@rollcall/core";
+import { blameOf, DeadlineTimer, describeThrown, isReadOnly } from "@rollcall/core/internal";
 import type { RecordWrite, WriteResult } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES } from "./batch-limits.js";
 import { isTimeout, isTransient, type Judge } from "./failed-requests.js";

@@ -1,4 +1,5 @@
-import { type Clock, describeThrown } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, StoredRecord, StoreRequest } from "@rollcall/core/store";
 import type { CommitQueue } from "./commit-queue.js";
 import type { IdentifiedStore } from "./identity/identified-store.js";

@@ -1,4 +1,5 @@
-import { DeadlineTimer, sleep } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { rareWarnings, type WarnRarely } from "./rare-warnings.js";
 

@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer, type Timer } from "@rollcall/core";
+import type { Clock, Timer } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 import type { ClaimRequest, RecordId, StoredRecord } from "@rollcall/core/store";
 import { BATCH_BYTES, BATCH_ENTRIES } from "./batch-limits.js";
 import { isTimeout, type Judge } from "./failed-requests.js";

@@ -1,4 +1,5 @@
-import { type Clock, DeadlineTimer, detached } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer, detached } from "@rollcall/core/internal";
 
 /**
  * The least time without a response after which a request counts as late, and a small test request (a probe) checks

@@ -1,5 +1,6 @@
-import { type Clock, DeadlineTimer, detached, sleep } from "@rollcall/core";
-import { backoffMs, isReadOnly } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { backoffMs, DeadlineTimer, detached, isReadOnly } from "@rollcall/core/internal";
 
 /**
  * The backoff between two probes (test requests) of an unavailable store, and between two attempts of one request, in

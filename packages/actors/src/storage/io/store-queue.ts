@@ -1,5 +1,5 @@
-import { detached, isDiscoveryError } from "@rollcall/core";
-import { describeWithCauses, isReadOnly } from "@rollcall/core/internal";
+import { isDiscoveryError } from "@rollcall/core";
+import { describeWithCauses, detached, isReadOnly } from "@rollcall/core/internal";
 import {
   type ClaimRequest,
   defineStore,

@@ -1,4 +1,4 @@
-import { describeThrown, wallTime } from "@rollcall/core";
+import { describeThrown, wallTime } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import { Refusal } from "../../kernel/index.js";
 import type { PageRange } from "../gate/section-forms.js";

@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import { isActorError, Refusal } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { ListHead } from "../gate/section-forms.js";

@@ -1,4 +1,4 @@
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 import { type ListCursor, Refusal, type Stored, streamProgress, titleOf } from "../../kernel/index.js";
 import { OutputGate } from "../gate/output-gate.js";
 import type { ListHead } from "../gate/section-forms.js";

@@ -1,4 +1,4 @@
-import { detached, wallTime } from "@rollcall/core";
+import { detached, wallTime } from "@rollcall/core/internal";
 import type { Stored } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import { sized } from "../gate/section-values.js";

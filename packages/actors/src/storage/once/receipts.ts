@@ -1,4 +1,4 @@
-import { detached, wallTime } from "@rollcall/core";
+import { detached, wallTime } from "@rollcall/core/internal";
 import { committed, isActorError, type KeyedCall, Refusal, type Stored, titleOf } from "../../kernel/index.js";
 import type { OutputGate } from "../gate/output-gate.js";
 import type { Period } from "../gate/section-forms.js";

@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 import type { Store } from "@rollcall/core/store";
 import type { ActorServices } from "../../kernel/index.js";
 import { offersKey } from "../session/identity/store-offers.js";

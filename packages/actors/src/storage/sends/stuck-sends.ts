@@ -1,5 +1,5 @@
-import { type Clock, describeThrown, wallTime } from "@rollcall/core";
-import { excerpt, MAX_MESSAGE, withoutSecrets } from "@rollcall/core/internal";
+import type { Clock } from "@rollcall/core";
+import { describeThrown, excerpt, MAX_MESSAGE, wallTime, withoutSecrets } from "@rollcall/core/internal";
 import { type PendingSends, titleOf } from "../../kernel/index.js";
 import type { Send } from "../gate/section-forms.js";
 

@@ -1,4 +1,4 @@
-import { DeadlineTimer, detached } from "@rollcall/core";
+import { DeadlineTimer, detached } from "@rollcall/core/internal";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { RENEW_MS } from "./one-writer.js";
 import type { OtherTenures } from "./other-tenures.js";

@@ -1,5 +1,4 @@
-import { DeadlineTimer, detached } from "@rollcall/core";
-import { backoffMs } from "@rollcall/core/internal";
+import { backoffMs, DeadlineTimer, detached } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import type { ActorRuntimeContext } from "../../kernel/index.js";
 import { BATCH_ENTRIES } from "../io/batch-limits.js";

@@ -1,5 +1,4 @@
-import { DeadlineTimer, detached } from "@rollcall/core";
-import { PauseDetector } from "@rollcall/core/internal";
+import { DeadlineTimer, detached, PauseDetector } from "@rollcall/core/internal";
 import type { StoredRecord } from "@rollcall/core/store";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorRuntimeContext } from "../../kernel/index.js";

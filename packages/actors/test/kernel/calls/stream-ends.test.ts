@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter, on } from "node:events";
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { Simulation } from "../../../../testkit/test/support/simulation.js";
 import { carry, DistributedActor, withOptions } from "../../../src/index.js";

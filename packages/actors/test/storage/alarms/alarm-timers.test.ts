@@ -1,4 +1,4 @@
-import { wallTime } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it } from "vitest";
 import { AlarmTimers } from "../../../src/storage/alarms/alarm-timers.js";

@@ -1,4 +1,5 @@
-import { detached, sleep } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
+import { detached } from "@rollcall/core/adapter";
 import { entities } from "@rollcall/entities";
 import { describe, expect, it } from "vitest";
 import { nameOf, shardOf } from "../../../src/kinds/entities/shards/entity-name.js";

@@ -1,6 +1,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { type Clock, DeadlineTimer } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { DeadlineTimer } from "@rollcall/core/internal";
 
 /** How many characters of the process's latest stderr output are kept. */
 const STDERR_LENGTH = 2_000;

@@ -1,5 +1,5 @@
 import { isIPv4 } from "node:net";
-import { hasUnencodedPassword } from "@rollcall/core";
+import { hasUnencodedPassword } from "@rollcall/core/internal";
 
 /** The form of a running registry's address. */
 export interface AddressForm {

@@ -1,5 +1,4 @@
-import { parseEndpoint } from "@rollcall/core";
-import { milliseconds } from "@rollcall/core/internal";
+import { milliseconds, parseEndpoint } from "@rollcall/core/internal";
 import type { StartOrder } from "../node/messages.js";
 import { allListen, allNotified, clusterOf, isGone, lastNotified, lastSeen, sawAny, sawRemoval } from "./conditions.js";
 import type { DemoProcesses } from "./demo-processes.js";

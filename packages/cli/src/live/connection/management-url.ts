@@ -1,4 +1,4 @@
-import { hasUnencodedPassword } from "@rollcall/core";
+import { hasUnencodedPassword } from "@rollcall/core/internal";
 import { UsageError } from "../../command-line/command.js";
 import { PROXY_VARIABLE } from "./proxy-login.js";
 

@@ -1,4 +1,4 @@
-import { secretText } from "@rollcall/core";
+import { secretText } from "@rollcall/core/internal";
 import { UsageError } from "../../command-line/command.js";
 
 export const PROXY_VARIABLE = "ROLLCALL_PROXY_LOGIN";

@@ -4,7 +4,7 @@ import { type FileHandle, open, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { addAbortSignal, Readable } from "node:stream";
-import { describeThrown } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 
 const CHUNK_BYTES = 2 ** 18;
 

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { open, readdir, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { Writable } from "node:stream";
-import { decodeText, describeThrown } from "@rollcall/core";
+import { decodeText, describeThrown } from "@rollcall/core/internal";
 import type { Output } from "../../terminal/terminal.js";
 import { printable } from "../../terminal/text.js";
 import { MARK } from "./export-format.js";

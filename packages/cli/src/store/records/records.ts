@@ -1,5 +1,4 @@
-import { describeThrown } from "@rollcall/core";
-import { blameOf, enumerate } from "@rollcall/core/internal";
+import { blameOf, describeThrown, enumerate } from "@rollcall/core/internal";
 import type { KeysQuery, RecordId, RecordWrite, Store } from "@rollcall/core/store";
 import type { Retries } from "./retries.js";
 import {

@@ -1,5 +1,5 @@
-import { describeThrown, sleep, systemClock } from "@rollcall/core";
-import { backoffMs, isInterruption } from "@rollcall/core/internal";
+import { sleep, systemClock } from "@rollcall/core";
+import { backoffMs, describeThrown, isInterruption } from "@rollcall/core/internal";
 
 export interface RetryOptions {
   /** How long one request is repeated, in milliseconds. */

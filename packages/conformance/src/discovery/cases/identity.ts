@@ -1,4 +1,5 @@
-import { canAnnounce, isDiscoveryError } from "@rollcall/core";
+import { isDiscoveryError } from "@rollcall/core";
+import { canAnnounce } from "@rollcall/core/adapter";
 import { check, fail, outcome } from "../../verdict.js";
 import { group } from "../context/case-context.js";
 

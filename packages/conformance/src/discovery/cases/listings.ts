@@ -1,4 +1,5 @@
-import { isHost, isIPv6, isPort, type Listing, type ServiceInstance } from "@rollcall/core";
+import type { Listing, ServiceInstance } from "@rollcall/core";
+import { isHost, isIPv6, isPort } from "@rollcall/core/adapter";
 import { check, fail, find, listedIn, outcome, samePlaces, show } from "../../verdict.js";
 import { type CaseContext, group } from "../context/case-context.js";
 

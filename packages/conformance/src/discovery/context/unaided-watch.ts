@@ -10,14 +10,8 @@
  * lets the first poll pass before it changes anything. That leaves the watch enough time on any machine.
  */
 import { AssertionError } from "node:assert";
-import {
-  DISCOVERY_DEFAULTS,
-  type Listing,
-  type ServiceDiscovery,
-  type ServiceInstance,
-  sleep,
-  systemClock,
-} from "@rollcall/core";
+import { type Listing, type ServiceDiscovery, type ServiceInstance, sleep, systemClock } from "@rollcall/core";
+import { DISCOVERY_DEFAULTS } from "@rollcall/core/adapter";
 import { find, samePlaces, timeOut } from "../../verdict.js";
 import type { CaseContext } from "./case-context.js";
 import type { Watcher } from "./watcher.js";

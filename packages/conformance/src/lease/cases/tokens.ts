@@ -1,4 +1,5 @@
-import { systemClock, wallTime } from "@rollcall/core";
+import { systemClock } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/adapter";
 import { nextToken } from "@rollcall/core/lease";
 import { check } from "../../verdict.js";
 import { group } from "../context/context.js";

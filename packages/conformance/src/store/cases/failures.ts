@@ -1,4 +1,4 @@
-import { toDiscoveryError } from "@rollcall/core";
+import { toDiscoveryError } from "@rollcall/core/adapter";
 import type { Store } from "@rollcall/core/store";
 import { leftovers } from "../../discovery/context/active-resources.js";
 import { check, outcome } from "../../verdict.js";

@@ -1,6 +1,7 @@
 import { duplexPair } from "node:stream";
 import { connect, createServer, type TLSSocket } from "node:tls";
-import { type Clock, describeThrown } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { describeThrown } from "@rollcall/core/internal";
 import type { UniqueNode } from "../../members/node.js";
 import type { TlsSettings } from "../tls-settings.js";
 import { nameOf, oneLine } from "./certificate.js";

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
-import { type Clock, sleep } from "@rollcall/core";
+import type { Clock } from "@rollcall/core";
+import { sleep } from "@rollcall/core";
 import { isClusterError } from "../../cluster-error.js";
 import type { Logger } from "../../logging/logger.js";
 import type { UniqueNode } from "../../members/node.js";

@@ -1,7 +1,7 @@
 import { constants, createHash, type X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions, type Server } from "node:tls";
-import { fileError, secretText } from "@rollcall/core";
+import { fileError, secretText } from "@rollcall/core/internal";
 import type { TlsMaterial, TlsSettings } from "../tls-settings.js";
 import { chainOf } from "./certificate.js";
 import { fail, type Piece, readCertificates, readKeys } from "./tls-material.js";

@@ -1,8 +1,8 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { canonicalHost, describeThrown, type Endpoint, isIPv6 } from "@rollcall/core";
-import { disown } from "@rollcall/core/internal";
+import type { Endpoint } from "@rollcall/core";
+import { canonicalHost, describeThrown, disown, isIPv6 } from "@rollcall/core/internal";
 import { ClusterError } from "../../cluster-error.js";
 import type { UniqueNode } from "../../members/node.js";
 import type { TlsSettings } from "../tls-settings.js";

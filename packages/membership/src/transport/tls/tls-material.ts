@@ -1,5 +1,5 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { decodeText } from "@rollcall/core";
+import { decodeText } from "@rollcall/core/internal";
 import { ClusterError, type ClusterErrorCode } from "../../cluster-error.js";
 
 export interface Piece {

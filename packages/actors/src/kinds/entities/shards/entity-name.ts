@@ -1,4 +1,4 @@
-import { describeValue } from "@rollcall/core";
+import { describeValue } from "@rollcall/core/internal";
 import { lowHashAfter } from "@rollcall/membership/internal";
 import { escapeBytes, invalidInput, isPlainKey, MAX_KEY_BYTES, unescapeKey } from "../../../kernel/index.js";
 

@@ -1,4 +1,4 @@
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { hashText } from "@rollcall/membership/internal";
 
 /** A node that can own entities of a type. */

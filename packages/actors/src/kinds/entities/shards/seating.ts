@@ -1,4 +1,4 @@
-import type { Member } from "@rollcall/membership";
+import type { Member } from "@rollcall/membership/internal";
 import { hashText } from "@rollcall/membership/internal";
 import type { EntityNode } from "./placement.js";
 

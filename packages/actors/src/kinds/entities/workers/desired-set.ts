@@ -1,4 +1,4 @@
-import { describeThrown, detached } from "@rollcall/core";
+import { describeThrown, detached } from "@rollcall/core/internal";
 import { Refusal } from "../../../kernel/index.js";
 import type { ShardGroup } from "../../../sharding/index.js";
 import { formatState, parseState } from "../../../storage/index.js";

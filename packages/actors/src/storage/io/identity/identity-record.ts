@@ -1,4 +1,5 @@
-import { type Clock, type Random, wallTime } from "@rollcall/core";
+import type { Clock, Random } from "@rollcall/core";
+import { wallTime } from "@rollcall/core/internal";
 import type { RecordId } from "@rollcall/core/store";
 
 /** The version of the stored format of the identity record; see docs/reference/stored-form.md. */

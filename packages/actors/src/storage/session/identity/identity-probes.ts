@@ -1,5 +1,5 @@
 import type { RecordId } from "@rollcall/core/store";
-import type { UniqueNode } from "@rollcall/membership";
+import type { UniqueNode } from "@rollcall/membership/internal";
 import { isLiving } from "@rollcall/membership/internal";
 import type { ActorServices } from "../../../kernel/index.js";
 import { originalOf } from "../../io/identity/identity-record.js";

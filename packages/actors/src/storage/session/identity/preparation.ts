@@ -1,4 +1,4 @@
-import { detached } from "@rollcall/core";
+import { detached } from "@rollcall/core/internal";
 
 /**
  * A store counts as slow if a new host has needed this long to identify it, in milliseconds. The host then also writes

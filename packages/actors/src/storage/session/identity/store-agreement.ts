@@ -1,4 +1,4 @@
-import { DeadlineTimer, detached } from "@rollcall/core";
+import { DeadlineTimer, detached } from "@rollcall/core/internal";
 import type { ActorServices } from "../../../kernel/index.js";
 import type { StoreQueue } from "../../io/store-queue.js";
 import { Preparation, type PreparationContext } from "./preparation.js";
