@@ -7,6 +7,7 @@ export const LOCAL_CHECKS: readonly Step[] = [
   { name: "types", command: ["tsc", "-p", "."] },
   { name: "integration-types", command: ["tsc", "-p", "integration"] },
   { name: "unused", command: ["knip", "--no-config-hints"] },
+  { name: "exports", command: ["node", "scripts/exports.ts", "--check"] },
   { name: "examples", command: ["node", "scripts/check-examples.ts"] },
   { name: "reference", command: ["node", "scripts/reference.ts", "--check"] },
 ];

@@ -53,11 +53,11 @@ export interface SwimContext {
    * neither suspected nor declared unreachable, even if its acks are late. Default: unknown, so that only acks count.
    */
   readonly received?: ((id: string) => number | undefined) | undefined;
-  /** @internal Whether a message to a member needs no handshake. Default: none does. */
+  /** Whether a message to a member needs no handshake. Default: none does. */
   readonly isConnected?: ((id: string) => boolean) | undefined;
-  /** @internal Whether nothing on this node has to stop if the others have given it up. Default: unknown. */
+  /** Whether nothing on this node has to stop if the others have given it up. Default: unknown. */
   readonly ownsNothing?: (() => boolean) | undefined;
-  /** @internal Whether this node stalls again and again in a large cluster. Default: false. */
+  /** Whether this node stalls again and again in a large cluster. Default: false. */
   readonly isOverloaded?: (() => boolean) | undefined;
   /**
    * Receives the directives in order, after each call has finished its work. It may call the detector. It must not
@@ -199,18 +199,18 @@ export class Swim {
     return [...members].filter(isMissing).map(({ id }) => id);
   }
 
-  /** @internal Number of members that are absent from a roll call. Unlike {@link missing}, this is no pass over all. */
+  /** Number of members that are absent from a roll call. Unlike {@link missing}, this is no pass over all. */
   get absent(): number {
     return this.#context.members.absent.size;
   }
 
-  /** @internal Rises when the member itself answers a recent ping that this node has sent because it doubts its side. */
+  /** Rises when the member itself answers a recent ping that this node has sent because it doubts its side. */
   provenUntil(id: string): number {
     const member = this.#context.members.get(id);
     return member === undefined ? Number.NEGATIVE_INFINITY : this.#rollCall.provenUntil(member);
   }
 
-  /** @internal If a member is missing only now because it had answered before a pause: when it was last known present. */
+  /** If a member is missing only now because it had answered before a pause: when it was last known present. */
   excusedAt(id: string): number | undefined {
     const member = this.#context.members.get(id);
     return member && this.#rollCall.excusedAt(member);

@@ -1,4 +1,5 @@
-import { ClusterError, type Connection, type ConnectionHandler } from "@rollcall/cluster";
+import { ClusterError, type ConnectionHandler } from "@rollcall/cluster";
+import type { OwnConnection } from "@rollcall/cluster/internal";
 import type { Clock, Random, Timer } from "@rollcall/core";
 import type { Attachment } from "./attachment.js";
 import type { FrameTrace } from "./frame-trace.js";
@@ -46,7 +47,7 @@ interface Parcel {
 }
 
 /** One side of a connection. Its frames arrive in order. */
-export class SimulatedConnection implements Connection {
+export class SimulatedConnection implements OwnConnection {
   static pair(
     context: ConnectionContext,
     a: Attachment<SimulatedConnection>,
@@ -114,7 +115,7 @@ export class SimulatedConnection implements Connection {
   }
 
   /** Takes a round trip, as TLS 1.3 does. */
-  get encryption(): Connection["encryption"] {
+  get encryption(): OwnConnection["encryption"] {
     if (this.isEncrypted) return undefined;
     return {
       fingerprint: () => this.from,

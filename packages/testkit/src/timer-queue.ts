@@ -17,7 +17,6 @@ export class ScheduledCall implements Timer {
   /** Undefined after the call ran or was cancelled. */
   callback: (() => void) | undefined;
   readonly owner: CallOwner;
-  /** @internal */
   index = 0;
   readonly #queue: TimerQueue;
 
@@ -29,7 +28,6 @@ export class ScheduledCall implements Timer {
     this.owner = owner;
   }
 
-  /** @internal */
   get key(): number {
     return this.at;
   }

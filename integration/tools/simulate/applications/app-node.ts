@@ -1,6 +1,7 @@
 import type { Clock } from "@rollcall/core";
 import { sleep } from "@rollcall/core";
 import { type EntityRefs, entities } from "@rollcall/entities";
+import type { Stopping } from "../../../../packages/cluster/src/node/stopping.js";
 import { deadlinesOf } from "../../../../packages/cluster/src/shutdown/shutdown-options.js";
 import { failureOf, type MisbehavingNode, type MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { Account, AccountWithTasks, Room } from "./actors.ts";
@@ -76,12 +77,14 @@ export class AppNode implements Host {
   async stop(): Promise<void> {
     const [world, { system }, { graceMs }] = [this.#world, this.#node, this.#app];
     const { clock } = world.cluster;
+    // The last release runs this too, and has no `stoppingOf`.
+    const { stopping } = system as unknown as { stopping: Stopping };
     const signalAt = world.now;
     const deadlines = graceMs > 0 ? deadlinesOf(graceMs) : { drain: 0, requests: Infinity, leave: Infinity };
     const until = (deadline: number) => signalAt + deadline - world.now;
     world.tell(`${this.name} gets the signal`);
     if (graceMs > 0) {
-      system.stopping.beginDraining?.();
+      stopping.beginDraining?.();
       await sleep(clock, NOTICE_MS);
     }
     this.isReady = false;
@@ -92,7 +95,7 @@ export class AppNode implements Host {
     this.#node.leavesAt = world.now;
     const withinMs = until(deadlines.leave);
     this.#audit.leaves(this, withinMs);
-    await (graceMs > 0 ? system.stopping.leave(withinMs) : system.shutdown());
+    await (graceMs > 0 ? stopping.leave(withinMs) : system.shutdown());
     const { lostStates = 0 } = await system.terminated;
     world.cluster.clockOf(system).kill();
     this.#audit.ended(this, lostStates, graceMs > 0 ? until(graceMs) : Infinity);

@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { actorsOf, ReadinessGate } from "@rollcall/cluster/internal";
+import { actorsOf, ReadinessGate, stoppingOf } from "@rollcall/cluster/internal";
 import { expect, it } from "vitest";
 import { keysUpTo } from "../support/stored-world.js";
 import { type HostOfTypes, ManyTypes, ownedShards } from "./support/many-types.js";
@@ -43,7 +43,7 @@ it("a node whose shutdown has begun gets no shards, and the node that stays gets
   await using world = new ManyTypes(3);
   const [first, second, stayer] = (await world.add(3)) as [HostOfTypes, HostOfTypes, HostOfTypes];
   await world.addToKeys(stayer, 20);
-  for (const { system } of [first, second]) system.stopping.beginDraining?.();
+  for (const { system } of [first, second]) stoppingOf(system).beginDraining?.();
   await world.clock.advance(1_000);
   await world.clock.settle(first.system.shutdown());
   await world.clock.advance(2_000);
@@ -60,7 +60,7 @@ it("if all nodes shut down, none takes shards from a leaving node, and fences st
   }
   const last = hosts.pop() as HostOfTypes;
   const fences = () => world.clock.settle(Promise.all(KEYS.map((key) => last.types[0]?.get(key).fence())));
-  for (const { stopping } of world.running) stopping.beginDraining?.();
+  for (const system of world.running) stoppingOf(system).beginDraining?.();
   await world.clock.advance(1_000);
   for (const { system } of hosts) {
     const [before, owned] = [await fences(), ownedShards(last)];
@@ -113,6 +113,6 @@ it("stored entities that only wait for their turn to stop do not count as cut wh
   const [host] = await world.add(1);
   await world.addToKeys(host, 5);
   Object.assign(actorsOf(host.system).node.turns, { tryStep: () => false, step: () => new Promise(() => {}) });
-  await world.clock.settle(host.system.stopping.leave(2_000));
-  expect([world.errors, host.system.stopping.hasCutActors()]).toEqual([[], false]);
+  await world.clock.settle(stoppingOf(host.system).leave(2_000));
+  expect([world.errors, stoppingOf(host.system).hasCutActors()]).toEqual([[], false]);
 });

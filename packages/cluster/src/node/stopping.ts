@@ -17,16 +17,16 @@ export interface Stopping {
   isSurvived(): boolean;
   /** Like `shutdown`, with a deadline. */
   leave(withinMs: number): Promise<void>;
-  /** @internal Like `system.terminated`, but reading it does not count as handling the end. */
+  /** Like `system.terminated`, but reading it does not count as handling the end. */
   readonly terminated: Promise<Termination>;
-  /** @internal Whether the program learns that the node has ended. If not, a downed node logs an error. */
+  /** Whether the program learns that the node has ended. If not, a downed node logs an error. */
   isEndHandled: boolean;
-  /** @internal What `gracefulShutdown` does after this node is downed. */
+  /** What `gracefulShutdown` does after this node is downed. */
   whenDowned?: "exit" | "restart" | undefined;
-  /** @internal Whether the node has ever been up. */
+  /** Whether the node has ever been up. */
   wasUp: boolean;
-  /** @internal `settings.development`. */
+  /** `settings.development`. */
   readonly isDevelopment: boolean;
-  /** @internal Ends the node for its successor in this process. `gracefulShutdown` puts its own steps here. */
+  /** Ends the node for its successor in this process. `gracefulShutdown` puts its own steps here. */
   makeWay: () => Promise<unknown>;
 }

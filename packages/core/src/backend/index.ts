@@ -5,5 +5,4 @@
  */
 export type { Backend, BackendContext, BackendDefaults, BackendParts, OpenBackend } from "./backend.js";
 export { type BackendDefinition, defineBackend } from "./define-backend.js";
-/** @internal */
 export type { SharedStore } from "./shared-store.js";

@@ -36,9 +36,9 @@ export interface AcquireRequest {
   /** Names the owner in the registry. Two owners need different names, also on one node. */
   readonly owner: string;
   readonly signal?: AbortSignal | undefined;
-  /** @internal See `TakeRequest.isAdvisory`. */
+  /** See `TakeRequest.isAdvisory`. */
   readonly isAdvisory?: boolean | undefined;
-  /** @internal Set if no owner of the key fences with its token. `acquire` then skips the wait of `Taken.timeMs`. */
+  /** Set if no owner of the key fences with its token. `acquire` then skips the wait of `Taken.timeMs`. */
   readonly ignoresToken?: boolean | undefined;
 }
 

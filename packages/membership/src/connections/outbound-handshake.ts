@@ -1,7 +1,7 @@
 import type { Endpoint } from "@rollcall/core";
 import { ClusterError, isClusterError, PACKET_SIZE_HINT } from "../cluster-error.js";
 import type { UniqueNode } from "../members/node.js";
-import type { Connection } from "../transport/transport.js";
+import type { OwnConnection } from "../transport/transport.js";
 import { limitWait } from "../waits.js";
 import { type AdmissionControl, candidate } from "./admission-control.js";
 import { type AssociationsContext, compareSettings } from "./associations-context.js";
@@ -37,14 +37,14 @@ export interface DiallerContext extends AssociationsContext {
   /** Called when a peer has accepted an offer. */
   readonly onAccepted: (peer: UniqueNode) => void;
   /** Takes over a connection with the verdict `use`. Has to set another handler before it returns. */
-  readonly onUse: (connection: Connection, peer: UniqueNode) => void;
+  readonly onUse: (connection: OwnConnection, peer: UniqueNode) => void;
   /** Resolves when there is a connection that the peer dialled. */
   readonly opened: (peer: UniqueNode, signal: AbortSignal) => Promise<void>;
 }
 
 /** One connection of a dial. */
 export interface Attempt {
-  readonly connection: Connection;
+  readonly connection: OwnConnection;
   readonly session: HandshakeSession;
   readonly to: Endpoint;
   /** The expected incarnation. Undefined for a join. */
@@ -68,7 +68,7 @@ type Step = "offered" | "reading" | "encrypting" | "admitting" | "over";
 export class OutboundHandshake {
   readonly #context: DiallerContext;
   readonly #attempt: Attempt;
-  readonly #connection: Connection;
+  readonly #connection: OwnConnection;
   readonly #result = Promise.withResolvers<DialResult>();
   #step: Step = "offered";
   #release: (() => void) | undefined;
@@ -107,7 +107,7 @@ export class OutboundHandshake {
   }
 
   /** An unsealed fingerprint would prove nothing, so only a sealed offer asks for one. */
-  get #encryption(): Connection["encryption"] {
+  get #encryption(): OwnConnection["encryption"] {
     return this.#attempt.session.isSealed ? this.#connection.encryption : undefined;
   }
 
@@ -294,7 +294,7 @@ export class OutboundHandshake {
 }
 
 /** Why this node must refuse the peer, whatever the state of the cluster. */
-function objection(connection: Connection, { from, protocol }: Accept): Reject | undefined {
+function objection(connection: OwnConnection, { from, protocol }: Accept): Reject | undefined {
   const contradiction = connection.contradiction?.(from);
   if (contradiction !== undefined) return reject("CERTIFICATE_REFUSED", contradiction);
   if (negotiateVersion(PROTOCOL_VERSION, protocol) !== undefined) return undefined;

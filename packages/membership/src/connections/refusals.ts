@@ -65,7 +65,7 @@ export class Refusals {
     if (code === "TOMBSTONED" && by !== undefined && refusal.refusedBy === "them") onAccused(by, reason);
   }
 
-  /** @internal Whether a handshake has failed for a secret, a certificate or an admission hook. */
+  /** Whether a handshake has failed for a secret, a certificate or an admission hook. */
   get hasDenial(): boolean {
     return DENIALS.some((code) => this.#latest.has(code));
   }

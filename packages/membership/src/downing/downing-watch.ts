@@ -27,7 +27,7 @@ export interface DowningWatchContext {
   readonly strategy: DowningStrategy;
   readonly table: MembershipTable;
   readonly missing: MissingMembers;
-  /** @internal See `UnreachableMember.isGone`. */
+  /** See `UnreachableMember.isGone`. */
   readonly isGone?: ((nodeId: string) => boolean) | undefined;
   readonly noticeMs: number;
   readonly takeoverMs?: number;
@@ -72,7 +72,7 @@ export class DowningWatch {
   gotLateAt = -Infinity;
   /** Whether this node needs the lease and lacks it, while a member that was downed may be waiting for it. */
   isUnproven = false;
-  /** @internal See `DowningLeaseView.standIn`. */
+  /** See `DowningLeaseView.standIn`. */
   standIn: string | undefined;
 
   constructor(context: DowningWatchContext, now: number) {
@@ -82,12 +82,12 @@ export class DowningWatch {
     this.#stableSince = now;
   }
 
-  /** @internal Whether this node has to decide for its side, and the registry has not responded to it. */
+  /** Whether this node has to decide for its side, and the registry has not responded to it. */
   get lacksRegistry(): boolean {
     return (this.#lateAcquisition ?? this.#lease)?.standing.state === "failed" && !this.#wasHeld;
   }
 
-  /** @internal Takes the place of {@link decide} while the cluster record decides. */
+  /** Takes the place of {@link decide} while the cluster record decides. */
   standBy(): void {
     this.#downed.clear();
     this.#lease?.want(false);

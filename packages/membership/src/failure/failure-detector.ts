@@ -30,9 +30,9 @@ export interface FailureDetectorContext extends StartDelayContext {
   readonly renew: (nodeId: string) => void;
   /** How many bytes the connection to a member has received; undefined if that is unknown. */
   readonly received: (nodeId: string) => number | undefined;
-  /** @internal See `SwimContext.isConnected`. */
+  /** See `SwimContext.isConnected`. */
   readonly isConnected?: (nodeId: string) => boolean;
-  /** @internal See `SwimContext.isOverloaded`. */
+  /** See `SwimContext.isOverloaded`. */
   readonly isOverloaded?: () => boolean;
   /** Reports when a member becomes unreachable or reachable again. Suspicions are not reported. */
   readonly onReachability: (nodeId: string, reachability: Reachability) => void;
@@ -43,7 +43,6 @@ export interface FailureDetectorContext extends StartDelayContext {
    */
   readonly onMissing?: (nodeIds: readonly string[], pausedAt: number | undefined) => void;
   /**
-   * @internal
    * Follows `onMissing`. These members were absent, and have themselves answered a recent ping. No member does that for
    * a node that it has downed.
    */
@@ -135,7 +134,7 @@ export class FailureDetector {
     this.#arm();
   }
 
-  /** @internal See `Swim.callRoll`. */
+  /** See `Swim.callRoll`. */
   callRoll(needsAck: boolean): void {
     if (!this.#stopped) this.#tell((swim, now) => swim.callRoll(now, needsAck), true);
   }

@@ -18,9 +18,9 @@ export interface StartDelayContext {
   readonly random: Random;
   /** Whether many members are joining. Further ones then arrive in batches, with long pauses between them. */
   readonly isFilling?: () => boolean;
-  /** @internal Whether no member has been up yet. */
+  /** Whether no member has been up yet. */
   readonly isForming?: () => boolean;
-  /** @internal Whether this node has no actors, so that none has to stop in time after a partition or a pause. */
+  /** Whether this node has no actors, so that none has to stop in time after a partition or a pause. */
   readonly ownsNothing?: () => boolean;
 }
 

@@ -29,7 +29,7 @@ export interface GossipContext {
   readonly rivals?: Pick<Rivals, "isOtherCluster" | "weigh">;
   /** Whether a push may miss members that others reach. Its receivers then forward it. */
   readonly hasBrokenLinks?: () => boolean;
-  /** @internal See `SwimContext.isOverloaded`. */
+  /** See `SwimContext.isOverloaded`. */
   readonly isOverloaded?: () => boolean;
 }
 

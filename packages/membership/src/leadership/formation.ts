@@ -39,7 +39,7 @@ export interface ListedNodes {
   hasUntried(): boolean;
   /** Starts the missing first attempts. */
   tryAll(): void;
-  /** @internal Whether a process responds at a listed address, and does not let this node join. */
+  /** Whether a process responds at a listed address, and does not let this node join. */
   hasRefusing?(): boolean;
 }
 
@@ -54,11 +54,11 @@ export interface FormationContext {
    * may have been on the other side, and then `formationLease` is free for a moment although a cluster exists.
    */
   readonly survivorsLease?: DecidingLease | undefined;
-  /** @internal See `Arbiter.isInherited`. */
+  /** See `Arbiter.isInherited`. */
   readonly isInherited?: () => boolean;
-  /** @internal Whether the cluster record shows that another cluster may be about to ask for the lease. */
+  /** Whether the cluster record shows that another cluster may be about to ask for the lease. */
   readonly isDisputed?: () => boolean;
-  /** @internal Why this node must not even ask for the lease. */
+  /** Why this node must not even ask for the lease. */
   readonly formationObstacle?: () => FormationObstacle | undefined;
   readonly send: (to: readonly UniqueNode[], message: ClusterMessage) => void;
 }

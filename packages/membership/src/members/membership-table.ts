@@ -65,7 +65,7 @@ export class MembershipTable {
     return this.#joining > FEW_JOINING;
   }
 
-  /** @internal Whether work for each pair of members can overload the machines. */
+  /** Whether work for each pair of members can overload the machines. */
   get isLarge(): boolean {
     return this.size > FEW_MEMBERS;
   }
@@ -145,7 +145,7 @@ export class MembershipTable {
     return this.merge({ node: known.node, status, upNumber }, now) === "news";
   }
 
-  /** @internal Removes a member without a tombstone. Only a client does so, because its table is a copy. */
+  /** Removes a member without a tombstone. Only a client does so, because its table is a copy. */
   forget(nodeId: string): void {
     const known = this.get(nodeId);
     if (known !== undefined) this.#remove(known);

@@ -42,17 +42,17 @@ export interface ClusterCoreContext
     Pick<GossipContext, "hasBrokenLinks" | "isConnected" | "random">,
     Pick<MembershipSettings, "downing" | "gossip" | "leadership" | "tombstones"> {
   readonly clock: Clock;
-  /** @internal See `SwimContext.isOverloaded`. */
+  /** See `SwimContext.isOverloaded`. */
   readonly isOverloaded?: () => boolean;
   readonly failureDetector: SwimOptions;
   /** See `MissingMembers.hasEnded` and `RivalsContext.decidesOtherwise`. Default: no member. */
   readonly hasEnded?: (nodeId: string) => boolean;
   readonly decidesOtherwise?: (nodeId: string) => boolean;
-  /** @internal See `UnreachableMember.isGone`. */
+  /** See `UnreachableMember.isGone`. */
   readonly isGone?: (nodeId: string) => boolean;
-  /** @internal The cluster record, if this node keeps one. */
+  /** The cluster record, if this node keeps one. */
   readonly arbiter?: () => Arbiter | undefined;
-  /** @internal Set if this node is a client. Its table is a copy then, and it decides nothing. */
+  /** Set if this node is a client. Its table is a copy then, and it decides nothing. */
   readonly client?: { readonly hasDiscovery: boolean; readonly denial: () => string | undefined } | undefined;
   /** What this node says about itself. */
   readonly attributes?: MemberAttributes | undefined;
@@ -153,17 +153,15 @@ export class ClusterCore {
     return this.#canLead() ? this.#formation.hold(now - this.#changedAt, now) : undefined;
   }
 
-  /** @internal */
   get arbiter(): Arbiter | undefined {
     return this.#arbiter();
   }
 
-  /** @internal Whether this node leads, and has all that the first members need. */
+  /** Whether this node leads, and has all that the first members need. */
   get mayForm(): boolean {
     return this.#canLead() && this.formationHold === undefined;
   }
 
-  /** @internal */
   get obstacle(): FormationObstacle | undefined {
     if (this.table.lastUpNumber > 0) return undefined;
     const because = this.arbiter?.obstacle;
@@ -268,18 +266,18 @@ export class ClusterCore {
     if (!this.#stopped) this.#settle();
   }
 
-  /** @internal A request for the cluster record has ended. */
+  /** A request for the cluster record has ended. */
   recordChanged(): void {
     this.suspension.reconsider();
     this.leaseChanged();
   }
 
-  /** @internal A client has copied the view of a server into the table. */
+  /** A client has copied the view of a server into the table. */
   copied(): void {
     if (!this.#stopped) this.#settle();
   }
 
-  /** @internal Downs the members that the cluster record has removed. */
+  /** Downs the members that the cluster record has removed. */
   downAll(nodeIds: readonly string[]): void {
     if (this.#stopped) return;
     for (const id of nodeIds) {
@@ -289,7 +287,7 @@ export class ClusterCore {
     this.recordChanged();
   }
 
-  /** @internal Lets another member ask for the lease of the strategy. */
+  /** Lets another member ask for the lease of the strategy. */
   appoint(nodeId: string): void {
     this.downing.standIn = nodeId;
     this.leaseChanged();

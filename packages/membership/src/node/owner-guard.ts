@@ -7,7 +7,7 @@ import type { LoopWatch } from "../failure/loop-watch.js";
 import type { Logger } from "../logging/logger.js";
 import { type ClusterChange, isLiving, type MembershipChange } from "../members/member.js";
 import type { UniqueNode } from "../members/node.js";
-import type { DowningStrategy } from "../settings/downing-strategy.js";
+import type { OwnStrategy } from "../settings/downing-strategy.js";
 import type { RecordExplanation } from "../sides/arbiter.js";
 import type { OwnedWork } from "../sides/suspension.js";
 import { TakeoverWait } from "../sides/takeover-wait.js";
@@ -43,7 +43,7 @@ export interface OwnerGuard {
   readonly mayHaveRival: boolean;
   /** Number of living members that this node misses: suspected, unreachable, or absent from a roll call. */
   readonly missing: number;
-  /** @internal Whether the event loop is blocked again and again. `onChange` does not report that. */
+  /** Whether the event loop is blocked again and again. `onChange` does not report that. */
   readonly loop: Pick<LoopWatch, "isCalm" | "onBlock" | "state"> | undefined;
   /** The ids of missing members and of recorded predecessors. `onChange` reports when there are more. */
   absent(): readonly string[];
@@ -75,10 +75,9 @@ export interface NodeGuardContext {
   readonly core: ClusterCore;
   readonly associations: Associations;
   readonly detector: FailureDetector;
-  /** @internal */
   readonly loop?: LoopWatch;
   readonly leaving: Leaving;
-  readonly strategy: DowningStrategy;
+  readonly strategy: OwnStrategy;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly isSilent: (nodeId: string) => boolean;
@@ -121,7 +120,6 @@ export class NodeGuard implements OwnerGuard {
     return this.isDown ? "stopping" : this.#context.core.suspension.work;
   }
 
-  /** @internal */
   get loop(): LoopWatch | undefined {
     return this.#context.loop;
   }

@@ -76,12 +76,12 @@ export class MissingMembers {
     if (this.#table.get(nodeId) !== undefined) this.#contactAt.set(nodeId, now);
   }
 
-  /** @internal When a member has last sent this node anything but calls. */
+  /** When a member has last sent this node anything but calls. */
   lastContact(nodeId: string): number {
     return this.#contactAt.get(nodeId) ?? -Infinity;
   }
 
-  /** @internal What a new node has to know. */
+  /** What a new node has to know. */
   tell(now: number): ToldAbsence[] {
     return [...this.#absences].map(([id, { heardAt, since }]) => [
       id,
@@ -90,12 +90,11 @@ export class MissingMembers {
     ]);
   }
 
-  /** @internal */
   learn(absences: readonly ToldAbsence[], at: number): void {
     this.#told ??= { at, absences };
   }
 
-  /** @internal The absence of a member that went missing before this node joined, and has not been in touch with it. */
+  /** The absence of a member that went missing before this node joined, and has not been in touch with it. */
   inherited(nodeId: string, now: number): Pick<Absence, "heardAt" | "since"> | undefined {
     const { absences = [], at = -Infinity } = this.#told ?? {};
     const told = now - at > TOLD_MS || this.#contactAt.has(nodeId) ? undefined : absences.find(([id]) => id === nodeId);

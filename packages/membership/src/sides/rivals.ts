@@ -33,7 +33,7 @@ export interface RivalsContext {
  *   silent members only 4 s + `afterMs` after it has missed them.
  */
 export class Rivals {
-  /** @internal Whether this node has lost its last peer while its own machine had no network. It then yields to any other side. */
+  /** Whether this node has lost its last peer while its own machine had no network. It then yields to any other side. */
   wasOffline = false;
   readonly #context: RivalsContext;
 

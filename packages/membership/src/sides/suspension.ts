@@ -17,7 +17,6 @@ export interface SuspensionContext {
   readonly wouldLose: (now: number) => boolean;
   /** Whether this node holds the lease of the strategy. */
   readonly holdsLease: () => boolean;
-  /** @internal */
   readonly arbiter?: () => Arbiter | undefined;
 }
 
@@ -55,7 +54,7 @@ export class Suspension {
     this.#version = -1;
   }
 
-  /** @internal The cluster record may have changed. */
+  /** The cluster record may have changed. */
   reconsider(): void {
     this.#version = -1;
   }

@@ -8,7 +8,7 @@ import { type KnownSecret, secretAuthentication } from "../../src/connections/ha
 import { type Logger, quietLogger } from "../../src/logging/logger.js";
 import type { UniqueNode } from "../../src/members/node.js";
 import type { AdmissionHook } from "../../src/settings/membership-settings.js";
-import type { Connection, Transport } from "../../src/transport/transport.js";
+import type { Connection, OwnConnection, Transport } from "../../src/transport/transport.js";
 import { node } from "./nodes.js";
 
 type AssociationsOptions = AssociationsContext["options"];
@@ -97,7 +97,7 @@ export function withSecret(secret: KnownSecret = "a secret of the cluster", seed
 }
 
 /** For `Talkers.wrap`: replaces some members of each connection. */
-export function changing(change: (connection: Connection, host: string) => Partial<Connection>) {
+export function changing(change: (connection: OwnConnection, host: string) => Partial<OwnConnection>) {
   return (transport: Transport, host: string): Transport => {
     const changed = (connection: Connection): Connection => {
       const changes = change(connection, host);

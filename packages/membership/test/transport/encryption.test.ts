@@ -8,7 +8,7 @@ import { PROTOCOL_VERSION } from "../../src/connections/handshake/protocol-versi
 import { quietLogger } from "../../src/logging/logger.js";
 import { createCertificate } from "../../src/transport/own-certificate.js";
 import { TcpTransport } from "../../src/transport/tcp-transport.js";
-import type { Connection } from "../../src/transport/transport.js";
+import type { Connection, OwnConnection } from "../../src/transport/transport.js";
 import { node } from "../support/nodes.js";
 import { createTalker, heardFrom, withSecret } from "../support/talkers.js";
 
@@ -142,7 +142,8 @@ it("an encrypted connection to a peer that does not read refuses frames at its l
   const arrived = Promise.withResolvers<Connection>();
   const listener = await transport().listen({ host: LOOPBACK, port: 0 }, arrived.resolve);
   const { at, sockets } = await proxy({ host: LOOPBACK, port: listener.port });
-  const [here, there] = [await transport().connect(at, 60_000, signal), await arrived.promise];
+  const here: OwnConnection = await transport().connect(at, 60_000, signal);
+  const there: OwnConnection = await arrived.promise;
   onTestFinished(() => {
     for (const each of [here, there]) each.destroy();
     return listener.close();

@@ -47,7 +47,6 @@ export class Pairing {
   }
 
   /**
-   * @internal
    * The partners on the ring of all reachable nodes: the next node in one round, and the previous one in the other. A change
    * of the members gives only two nodes a new neighbour.
    */

@@ -53,7 +53,7 @@ export class Probes {
     this.#pairing = new Pairing(context.self, context.members);
   }
 
-  /** @internal Both neighbours on the ring, if the mesh is sparse. */
+  /** Both neighbours on the ring, if the mesh is sparse. */
   get neighbours(): Member[] | undefined {
     if (this.#share === 1) return undefined;
     return [0, 1].flatMap((round) => this.#pairing.neighbours(round)).map(({ member }) => member);

@@ -16,15 +16,15 @@ export interface Context {
   readonly random: () => number;
   /** Bytes received from a member over its connection, if known. */
   readonly received: (id: string) => number | undefined;
-  /** @internal See `SwimContext.isConnected`. */
+  /** See `SwimContext.isConnected`. */
   readonly isConnected?: ((id: string) => boolean) | undefined;
-  /** @internal See `SwimContext.ownsNothing`. */
+  /** See `SwimContext.ownsNothing`. */
   readonly ownsNothing?: (() => boolean) | undefined;
-  /** @internal See `SwimContext.isOverloaded`. */
+  /** See `SwimContext.isOverloaded`. */
   readonly isOverloaded?: (() => boolean) | undefined;
   readonly time: ProtocolTime;
   readonly timerQueue: TimerQueue;
-  /** @internal Timers by the clock, which goes on during a stall. */
+  /** Timers by the clock, which goes on during a stall. */
   readonly deadlines: TimerQueue;
   readonly health: LocalHealth;
   /** This node's own record. It is not in {@link members}, and always reachable. */

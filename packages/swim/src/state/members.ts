@@ -75,7 +75,6 @@ export class Members {
     return this.drawAmong(count, worst, (member) => member !== except);
   }
 
-  /** @internal */
   drawAmong(count: number, worst: number, isWanted: (member: Member) => boolean): Member[] {
     const drawn: Member[] = [];
     const all = this.#all;

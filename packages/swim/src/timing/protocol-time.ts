@@ -37,7 +37,7 @@ export class ProtocolTime {
     return this.#clockNow;
   }
 
-  /** @internal How fast protocol time has run recently, as a share of the time of the clock. */
+  /** How fast protocol time has run recently, as a share of the time of the clock. */
   get pace(): number {
     return this.#pace;
   }

@@ -23,7 +23,7 @@ export interface AdmissionView {
   side(): Side;
   /** Whether singletons or entities run on this node. Default: none do. */
   ownsInstances?(): boolean;
-  /** @internal Whether a client can be served without taking the room of members. */
+  /** Whether a client can be served without taking the room of members. */
   hasRoomForClient?(nodeId: string): boolean;
 }
 

@@ -30,15 +30,14 @@ export class ClusterShell implements Joiner, MembershipView {
   /** For events that other nodes can cause at any rate. */
   readonly peerLog: BoundedLogger;
   readonly refusals: Refusals;
-  /** @internal */
   readonly clients: ServedClients;
-  /** @internal Defined if this node is a client. */
+  /** Defined if this node is a client. */
   readonly servers: ServerLinks | undefined;
   /** The number of invalid frames from members. */
   undecodable = 0;
-  /** @internal Called after each timer of the membership. */
+  /** Called after each timer of the membership. */
   onWakeUp: ((lateMs: number) => void) | undefined;
-  /** @internal The id of the latest member from whose address a new process has connected. */
+  /** The id of the latest member from whose address a new process has connected. */
   replacedId: string | undefined;
   readonly #parts: ShellAssembly;
 
@@ -65,7 +64,7 @@ export class ClusterShell implements Joiner, MembershipView {
     this.associations.acceptor.accept(connection);
   }
 
-  /** @internal Takes this node out of the cluster record after it has left, if no other member will. */
+  /** Takes this node out of the cluster record after it has left, if no other member will. */
   async leaveRecord(): Promise<void> {
     await this.#parts.keeper?.leave();
   }

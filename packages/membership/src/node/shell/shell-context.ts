@@ -38,7 +38,7 @@ export interface ConnectionObserver {
   isSent(nodeId: string): boolean;
   /** Called when a leaving node has sent its leave message. */
   left(nodeId: string): void;
-  /** @internal Called when the session between a client and a server has ended. Another one may follow. */
+  /** Called when the session between a client and a server has ended. Another one may follow. */
   sessionEnded?(nodeId: string): void;
 }
 
@@ -77,17 +77,13 @@ export interface ClusterShellContext
   readonly sharedValues?: SharedValues;
   readonly settings: MembershipSettings & { readonly node: { readonly metadata: Metadata } };
   readonly port: FramePort;
-  /** @internal */
   readonly record?: RecordPart | undefined;
-  /** @internal */
   readonly onSucceeded?: RecordKeeperContext["onSucceeded"];
-  /** @internal */
   readonly client?: ClusterCoreContext["client"];
-  /** @internal */
   readonly formationObstacle?: () => FormationObstacle | undefined;
 }
 
-/** @internal The parts of a shell, to which frames and events of connections are passed. */
+/** The parts of a shell, to which frames and events of connections are passed. */
 export interface ShellParts {
   readonly context: ClusterShellContext;
   readonly shell: {
