@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { Deframer, frame } from "../src/grpc/framing.js";
 
 describe("gRPC framing", () => {
-  it("messages are restored however the stream is split", () => {
+  it("messages are restored however the stream is split", async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1 }), (wanted, cuts) => {
         const stream = Buffer.concat(wanted.map(frame));
         const deframer = new Deframer();

@@ -21,9 +21,9 @@ describe("key ranges", () => {
     expect([...prefixEnd("\u{10ffff}")]).toEqual([0xf4, 0x8f, 0xbf, 0xc0]);
   });
 
-  it("the range of a prefix contains every key with it", () => {
+  it("the range of a prefix contains every key with it", async () => {
     const [prefix, rest] = [fc.string({ unit: anyCharacter, minLength: 1 }), fc.string({ unit: anyCharacter })];
-    fc.assert(fc.property(prefix, rest, (start, more) => isInRange(start + more, start)));
+    await fc.assert(fc.property(prefix, rest, (start, more) => isInRange(start + more, start)));
   });
 
   it.each(["rollcall/orders", "rollcall/orders-eu/a", "rollcall/orders0", "rollcall/orders0/a", "rollcall/ordersx/a"])(

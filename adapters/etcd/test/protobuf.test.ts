@@ -5,12 +5,12 @@ import { decodeMessage, encodeMessage, type Field } from "../src/grpc/protobuf.j
 const decoded = (bytes: Uint8Array) => [...decodeMessage(bytes)].map(([number, value]) => [number, value]);
 
 describe("Protocol Buffers", () => {
-  it("a message is decoded as it was encoded", () => {
+  it("a message is decoded as it was encoded", async () => {
     const field = fc.tuple(
       fc.integer({ min: 1, max: 2 ** 29 - 1 }),
       fc.oneof(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), fc.uint8Array({ minLength: 1, maxLength: 300 })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(field), (fields) => {
         expect(decoded(encodeMessage(...fields)).map(([number, value]) => [number, copied(value)])).toEqual(
           fields.map(([number, value]) => [number, copied(value)]),
@@ -52,8 +52,8 @@ describe("Protocol Buffers", () => {
     expect(() => decoded(Buffer.from(hex, "hex"))).toThrow(RangeError);
   });
 
-  it("any bytes are decoded to fields or rejected with a RangeError", () => {
-    fc.assert(
+  it("any bytes are decoded to fields or rejected with a RangeError", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           decoded(bytes);

@@ -15,8 +15,8 @@ function pieces(text: string, sizes: readonly number[]): Uint8Array[] {
 }
 
 describe("lines of JSON", () => {
-  it("lines are restored however the chunks are split", () => {
-    fc.assert(
+  it("lines are restored however the chunks are split", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.json({ stringUnit: "grapheme" }), { minLength: 1 }),
         fc.array(fc.integer({ min: 1, max: 64 }), { minLength: 1 }),

@@ -36,10 +36,10 @@ describe("TXT records", () => {
     expect(Object.getPrototypeOf(metadata)).toBe(Object.prototype);
   });
 
-  it("all accepted metadata is restored", () => {
+  it("all accepted metadata is restored", async () => {
     const key = fc.stringMatching(/^[a-z][a-zA-Z0-9 _-]{0,8}$/).filter((text) => text !== "id" && text !== "host");
     const metadata = fc.dictionary(key, fc.string({ maxLength: 40, unit: "grapheme" }), { maxKeys: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.option(fc.string({ minLength: 1, maxLength: 20 })), metadata, (id, pairs) => {
         fc.pre(new Set(Object.keys(pairs).map((name) => name.toLowerCase())).size === Object.keys(pairs).length);
         const content = { ...(id ? { id } : {}), metadata: { ...pairs } };

@@ -51,7 +51,7 @@ describe("messages", () => {
     expect(() => decodeAlive(Uint8Array.of(0x22, 0xff, 0x22))).toThrow();
   });
 
-  it("any valid instance is restored from its message", () => {
+  it("any valid instance is restored from its message", async () => {
     const text = fc.string({ unit: anyCharacter, minLength: 1, maxLength: 60 });
     const lease = fc.record({
       lease: text,
@@ -66,14 +66,14 @@ describe("messages", () => {
         { requiredKeys: ["host", "port"] },
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(lease, (given) => {
         expect(decodeAlive(bytes(encodeAlive(given)))).toEqual(given);
       }),
     );
   });
 
-  it("any bytes are decoded or rejected, and have no side effects", () => {
+  it("any bytes are decoded or rejected, and have no side effects", async () => {
     const nearly = fc
       .record(
         {
@@ -87,7 +87,7 @@ describe("messages", () => {
       )
       .map((message) => bytes(JSON.stringify(message) ?? ""));
     const polluting = fc.constant(bytes(`{"v":1,"lease":"x","ttlMs":1,"host":"a","port":1,"meta":{"__proto__":"x"}}`));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), nearly, polluting), (data) => {
         for (const decode of [decodeAlive, decodeBye]) {
           try {

@@ -109,8 +109,8 @@ describe("parseEndpoint", () => {
   const host = fc.oneof(hostName, fc.ipV4(), fc.ipV6());
   const port = fc.integer({ min: 1, max: 65_535 });
 
-  it("parseEndpoint() reads all results of formatEndpoint()", () => {
-    fc.assert(
+  it("parseEndpoint() reads all results of formatEndpoint()", async () => {
+    await fc.assert(
       fc.property(host, port, (anyHost, anyPort) => {
         const endpoint = { host: anyHost, port: anyPort };
         expect(parseEndpoint(formatEndpoint(endpoint))).toEqual(endpoint);
@@ -119,9 +119,9 @@ describe("parseEndpoint", () => {
     );
   });
 
-  it("parseEndpoint() throws only INVALID_ENDPOINT, and formatEndpoint() can write all its results", () => {
+  it("parseEndpoint() throws only INVALID_ENDPOINT, and formatEndpoint() can write all its results", async () => {
     const text = fc.oneof(fc.string(), fc.stringMatching(/^[\d.:[\]a-f%/-]{0,24}$/));
-    fc.assert(
+    await fc.assert(
       fc.property(text, fc.option(port, { nil: undefined }), (anyText, defaultPort) => {
         try {
           const endpoint = parseEndpoint(anyText, defaultPort);

@@ -9,7 +9,7 @@ it("one change in a long list is found as one, even if the item has moved", () =
   }
 });
 
-it("the counts of keys are those of the latest list, whatever came before", () => {
+it("the counts of keys are those of the latest list, whatever came before", async () => {
   const lists = fc.array(fc.array(fc.nat(30), { maxLength: 200, size: "max" }));
   const property = fc.property(lists, (all) => {
     const counts = new KeyCounts((item: number) => [String(item)]);
@@ -19,5 +19,5 @@ it("the counts of keys are those of the latest list, whatever came before", () =
       return [...new Set(all.flat())].every(isCounted) && counts.areUnique === (new Set(list).size === list.length);
     });
   });
-  fc.assert(property);
+  await fc.assert(property);
 });

@@ -144,8 +144,8 @@ describe("normalizeListing", () => {
   );
   const entries = fc.array(fc.oneof(instance, fc.constantFrom("a:1", "b:2", "bad")), { maxLength: 12 });
 
-  it("an instance is left out only for an earlier one, or for one with an id", () => {
-    fc.assert(
+  it("an instance is left out only for an earlier one, or for one with an id", async () => {
+    await fc.assert(
       fc.property(fc.array(instance, { maxLength: 12 }), (all) => {
         const { listing } = read(all);
         const sharesKey = (one: ServiceInstance, other: ServiceInstance) =>
@@ -164,8 +164,8 @@ describe("normalizeListing", () => {
     );
   });
 
-  it("each id and each endpoint is listed once, and normalizing again changes nothing", () => {
-    fc.assert(
+  it("each id and each endpoint is listed once, and normalizing again changes nothing", async () => {
+    await fc.assert(
       fc.property(entries, (all) => {
         const { listing } = read(all);
         const ids = listing.flatMap(({ id }) => (id === undefined ? [] : [id]));

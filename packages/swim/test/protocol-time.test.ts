@@ -36,7 +36,7 @@ describe("protocol time", () => {
     expect(time.now).toBe(1_000_000);
   });
 
-  it("protocol time never goes back, even if the clock does", () => {
+  it("protocol time never goes back, even if the clock does", async () => {
     const property = fc.property(
       fc.array(fc.tuple(fc.double({ min: 0, max: 1e4, noNaN: true }), fc.double({ min: 0, max: 1e4, noNaN: true }))),
       (steps) => {
@@ -48,10 +48,10 @@ describe("protocol time", () => {
         }
       },
     );
-    fc.assert(property);
+    await fc.assert(property);
   });
 
-  it("protocol time reaches a timer when the clock does, in spite of rounding", () => {
+  it("protocol time reaches a timer when the clock does, in spite of rounding", async () => {
     const ms = fc.double({ min: 0, max: 1e9, noNaN: true });
     const property = fc.property(ms, fc.double({ min: 0, max: 1000, noNaN: true }), (stall, due) => {
       const time = new ProtocolTime(0, OPTIONS);
@@ -59,6 +59,6 @@ describe("protocol time", () => {
       time.advance(time.onClock(due), due);
       expect(time.now).toBeGreaterThanOrEqual(due);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -57,9 +57,9 @@ describe("received messages", () => {
     expect(readSwimMessage(value)).toBeUndefined();
   });
 
-  it("arbitrary values never cause an exception", () => {
-    fc.assert(fc.property(fc.anything(), (value) => void readSwimMessage(value)));
+  it("arbitrary values never cause an exception", async () => {
+    await fc.assert(fc.property(fc.anything(), (value) => void readSwimMessage(value)));
     const nearly = fc.array(fc.oneof(fc.integer({ min: 0, max: 6 }), fc.string(), fc.array(fc.array(fc.anything()))));
-    fc.assert(fc.property(nearly, (value) => void readSwimMessage(value)));
+    await fc.assert(fc.property(nearly, (value) => void readSwimMessage(value)));
   });
 });

@@ -19,7 +19,7 @@ describe("duration of a suspicion", () => {
     expect(suspicionTimeoutMs(3000, 10_000, 0, 0)).toBe(3000);
   });
 
-  it("the duration stays between its limits and never grows with a confirmation", () => {
+  it("the duration stays between its limits and never grows with a confirmation", async () => {
     const ms = fc.integer({ min: 1, max: 60_000 });
     const few = fc.integer({ min: 0, max: 15 });
     const property = fc.property(ms, ms, few, few, (a, b, confirmations, wanted) => {
@@ -29,6 +29,6 @@ describe("duration of a suspicion", () => {
       expect(lasts).toBeLessThanOrEqual(max);
       expect(suspicionTimeoutMs(min, max, confirmations + 1, wanted)).toBeLessThanOrEqual(lasts);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

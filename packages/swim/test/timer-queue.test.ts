@@ -46,7 +46,7 @@ describe("timer queue", () => {
     expect([kept.run, dropped.run]).toEqual([undefined, undefined]);
   });
 
-  it("the queue agrees with a sorted list for any sequence of additions and cancellations", () => {
+  it("the queue agrees with a sorted list for any sequence of additions and cancellations", async () => {
     const timer = fc.record({ at: fc.integer({ min: 0, max: 50 }), kept: fc.boolean() });
     const property = fc.property(fc.array(timer), fc.integer({ min: 0, max: 60 }), (appointments, now) => {
       const timerQueue = new TimerQueue();
@@ -63,6 +63,6 @@ describe("timer queue", () => {
       expect(done).toEqual(wanted.filter((at) => at <= now));
       expect(timerQueue.nextAt).toBe(wanted.find((at) => at > now) ?? Number.POSITIVE_INFINITY);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

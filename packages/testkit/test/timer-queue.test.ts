@@ -5,9 +5,9 @@ import { type CallOwner, TimerQueue } from "../src/timer-queue.js";
 const owner = (): CallOwner => ({ state: "running", pending: 0, hold: () => {} });
 
 describe("TimerQueue", () => {
-  it("runs calls in order of time, then of scheduling, without the cancelled ones", () => {
+  it("runs calls in order of time, then of scheduling, without the cancelled ones", async () => {
     const call = fc.record({ at: fc.integer({ min: 0, max: 30 }), cancelled: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(call, { maxLength: 200 }), (calls) => {
         const queue = new TimerQueue();
         const ran: number[] = [];

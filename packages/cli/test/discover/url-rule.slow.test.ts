@@ -44,8 +44,8 @@ describe.for(adapters.map((adapter) => [String(adapter.schemes[0]), adapter] as 
     const withParameters = (all: readonly string[]) =>
       example + (adapter.syntax === "http" ? "#" : example.includes("?") ? "&" : "?") + all.join("&");
 
-    it("means the same with its parameters in any order, and drops none of them", () => {
-      fc.assert(
+    it("means the same with its parameters in any order, and drops none of them", async () => {
+      await fc.assert(
         fc.property(fc.shuffledSubarray(PARAMETERS.split(" "), { maxLength: 3 }), (all) => {
           const optionsOf = (parameters: readonly string[]) => {
             const { options } = read(withParameters(parameters)).url ?? {};
@@ -65,7 +65,7 @@ describe.for(adapters.map((adapter) => [String(adapter.schemes[0]), adapter] as 
     });
 
     if (adapter.source && !adapter.syntax) {
-      it("is refused, or leads to each server and each name in it", () => {
+      it("is refused, or leads to each server and each name in it", async () => {
         const parts = [
           fc.subarray(["part1", "part2"]).map((servers) => (servers.length > 0 ? `//${servers}/` : "")),
           fc.subarray(["part3", "part4"]).map((names) => names.join("/")),
@@ -73,7 +73,7 @@ describe.for(adapters.map((adapter) => [String(adapter.schemes[0]), adapter] as 
             .subarray(["service=part5", `url=${scheme}://part6/0`, "url=http://part7"], { maxLength: 2 })
             .map((parameters) => `?${parameters.join("&")}`),
         ];
-        fc.assert(
+        await fc.assert(
           fc.property(fc.tuple(...parts), (all) => {
             const { used } = read(`${scheme}:${all.join("")}`);
             for (const part of (used && all.join("").match(/part\d/g)) || []) expect(used).toContain(part);
@@ -83,8 +83,8 @@ describe.for(adapters.map((adapter) => [String(adapter.schemes[0]), adapter] as 
       });
     }
 
-    it("shows no secret that stands in a wrong place", () => {
-      fc.assert(
+    it("shows no secret that stands in a wrong place", async () => {
+      await fc.assert(
         fc.property(secrets, (secret) => {
           const wrong = [
             `${scheme}://${secret}@a,${scheme}://${secret}@b/orders`,

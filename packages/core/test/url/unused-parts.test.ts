@@ -79,10 +79,10 @@ it("the parts of a backend, which read the same URL, warn only once", async () =
   expect(await warningsOf(() => [1, 2, 3].map(() => acme(`${BASE}?colour=blue`)))).toHaveLength(1);
 });
 
-it("no warning shows a piece of a password in the query, whatever characters it has", () => {
+it("no warning shows a piece of a password in the query, whatever characters it has", async () => {
   const piece = fc.stringMatching(/^zq[a-z\d]{1,6}$/).filter((text) => !/ssl|tls|cert/.test(text));
   const password = fc.array(fc.tuple(piece, fc.constantFrom(..."&?;#=, %")), { minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(password, (pieces) => {
       const parts = unusedPartsOf(`${BASE}?password=${pieces.flat().join("")}`, READING);
       expect(JSON.stringify(parts)).not.toContain("zq");

@@ -60,7 +60,7 @@ function membersOf(statuses: readonly MemberStatus[], seed: number): Member[] {
 }
 
 describe.each(SAFE)("with %s", (_, strategyFor) => {
-  it("at most one side of a clean split survives, whichever members join, leave or notice late", () => {
+  it("at most one side of a clean split survives, whichever members join, leave or notice late", async () => {
     const property = fc.property(
       anySides,
       fc.array(anyStatus, { minLength: 9, maxLength: 9 }),
@@ -72,10 +72,10 @@ describe.each(SAFE)("with %s", (_, strategyFor) => {
         expect(world.run(LONG_MS).survivors).not.toContain("/");
       },
     );
-    fc.assert(property, CASES);
+    await fc.assert(property, CASES);
   });
 
-  it("at most one side survives when members leave and join on both sides after the split", () => {
+  it("at most one side survives when members leave and join on both sides after the split", async () => {
     const anyTime = fc.nat(20_000);
     const anyNewcomers = fc.array(fc.record({ atMs: anyTime, through: fc.nat(8) }), { maxLength: 8 });
     const anyLeavers = fc.array(fc.record({ atMs: anyTime, index: fc.nat(8), takesMs: fc.nat(5_000) }), {
@@ -96,10 +96,10 @@ describe.each(SAFE)("with %s", (_, strategyFor) => {
       }
       expect(world.run(LONG_MS).survivors).not.toContain("/");
     });
-    fc.assert(property, CASES);
+    await fc.assert(property, CASES);
   });
 
-  it("no member goes down when the split heals in time", () => {
+  it("no member goes down when the split heals in time", async () => {
     const property = fc.property(anySides, fc.integer({ min: 1, max: 4_999 }), (sides, healsAfterMs) => {
       const members = ups(...sides.map((__, index) => index + 1));
       const world = new SplitWorld({ strategy: strategyFor(sides.length), members });
@@ -108,10 +108,10 @@ describe.each(SAFE)("with %s", (_, strategyFor) => {
       expect(world.run(LONG_MS).survivors).toBe(members.map((__, index) => index + 1).join(" "));
       expect(world.deeds).toEqual([]);
     });
-    fc.assert(property, CASES);
+    await fc.assert(property, CASES);
   });
 
-  it("the members that survive any loss of connections can still reach each other", () => {
+  it("the members that survive any loss of connections can still reach each other", async () => {
     const anyBlindness = fc.array(fc.tuple(fc.integer({ min: 1, max: 6 }), fc.integer({ min: 1, max: 6 })), {
       maxLength: 24,
     });
@@ -124,7 +124,7 @@ describe.each(SAFE)("with %s", (_, strategyFor) => {
       for (const [observer, subject] of pairs) if (observer !== subject) world.blind(observer, subject);
       expect(world.run(LONG_MS).survivors).not.toContain("/");
     });
-    fc.assert(property, CASES);
+    await fc.assert(property, CASES);
   });
 });
 
@@ -147,7 +147,7 @@ describe("the documented side survives a clean split of members that are all up"
     ["at least the quorum", () => staticQuorum({ size: 5 }), (side) => side.length >= 5],
     ["the oldest", () => keepOldest({ downIfAlone: false }), (side, _, oldest) => side.includes(oldest)],
     ["none", () => downAll(), () => false],
-  ])("%s", (_, strategyFor, survives) => {
+  ])("%s", async (_, strategyFor, survives) => {
     const property = fc.property(anySides, anySeed, (sides, seed) => {
       const groups = grouped(sides);
       fc.pre(groups.length > 1);
@@ -161,6 +161,6 @@ describe("the documented side survives a clean split of members that are all up"
       const winner = groups.find((side) => survives(side, sides.length, oldest));
       expect(world.run(LONG_MS).survivors).toBe(winner?.join(" ") ?? "none");
     });
-    fc.assert(property, CASES);
+    await fc.assert(property, CASES);
   });
 });

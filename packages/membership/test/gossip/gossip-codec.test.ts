@@ -41,20 +41,20 @@ function tryToDecode(bytes: Uint8Array): ClusterMessage | Error {
 }
 
 describe("the encoding of gossip messages", () => {
-  it("a gossip message is decoded as it was encoded", () => {
+  it("a gossip message is decoded as it was encoded", async () => {
     const property = fc.property(anyMessage, (message) => {
       expect(decodeGossip(encodeGossip(message), toNode)).toEqual(message);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a gossip message is decoded from the middle of a larger buffer", () => {
+  it("a gossip message is decoded from the middle of a larger buffer", async () => {
     const property = fc.property(anyMessage, fc.uint8Array({ maxLength: 9 }), (message, around) => {
       const bytes = Buffer.concat([around, encodeGossip(message), around]);
       const frame = bytes.subarray(around.length, bytes.length - around.length);
       expect(decodeGossip(frame, toNode)).toEqual(message);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it("a gossip message keeps IPv6 addresses and host names", () => {
@@ -80,15 +80,15 @@ describe("the encoding of gossip messages", () => {
 });
 
 describe("invalid gossip messages", () => {
-  it("arbitrary bytes are refused with an error", () => {
+  it("arbitrary bytes are refused with an error", async () => {
     const property = fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       const result = tryToDecode(bytes);
       if (!(result instanceof Error)) expect(encodeGossip(result).length).toBeGreaterThan(0);
     });
-    fc.assert(property, { ...RUNS, numRuns: 5_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 5_000 });
   });
 
-  it("truncated or modified gossip messages are refused with an error", () => {
+  it("truncated or modified gossip messages are refused with an error", async () => {
     const property = fc.property(anyMessage, fc.nat(), fc.nat(255), fc.boolean(), (message, at, value, cut) => {
       const bytes = Buffer.from(encodeGossip(message));
       if (cut) {
@@ -98,7 +98,7 @@ describe("invalid gossip messages", () => {
       bytes[at % bytes.length] = value;
       tryToDecode(bytes);
     });
-    fc.assert(property, { ...RUNS, numRuns: 2_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 2_000 });
   });
 
   const valid = [node(1).id, "10.0.0.1", 7337, 1, 1];

@@ -291,7 +291,7 @@ describe("gossip over a network that loses, repeats and reorders messages", () =
     }
   }
 
-  it.each([2, 4])("%d nodes agree once the network works again", (size) => {
+  it.each([2, 4])("%d nodes agree once the network works again", async (size) => {
     const property = fc.property(fc.integer(), fc.array(step, { maxLength: 60 }), (seed, steps) => {
       const network = new GossipNetwork(size, { seed });
       run(network, steps);
@@ -306,6 +306,6 @@ describe("gossip over a network that loses, repeats and reorders messages", () =
         });
       network.settle(() => peers.filter(({ self }) => !isDowned(self)));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });

@@ -54,17 +54,17 @@ describe("a trickle timer", () => {
     expect(trickle.nextAt).toBe(1_000);
   });
 
-  it("a trickle timer varies each interval by the jitter, up and down", () => {
+  it("a trickle timer varies each interval by the jitter, up and down", async () => {
     const property = fc.property(fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (random) => {
       const trickle = new Trickle({ ...OPTIONS, jitter: 0.2 }, () => random, 0);
       expect(trickle.nextAt).toBeCloseTo(800 + 400 * random, 6);
       trickle.reset(0);
       expect(trickle.nextAt).toBeCloseTo(40 + 20 * random, 6);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("the next round of a trickle timer is always in the future and within the interval at rest", () => {
+  it("the next round of a trickle timer is always in the future and within the interval at rest", async () => {
     const steps = fc.array(fc.constantFrom("reset", "advance", "wait"), { maxLength: 50 });
     const property = fc.property(
       steps,
@@ -81,6 +81,6 @@ describe("a trickle timer", () => {
         }
       },
     );
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });

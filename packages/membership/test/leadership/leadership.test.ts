@@ -47,10 +47,10 @@ describe("the leader", () => {
     expect(leaderOf(members, minimum, false)).toBe(otherwise);
   });
 
-  it("the leader does not depend on the order of the members", () => {
+  it("the leader does not depend on the order of the members", async () => {
     const property = fc.property(anyMembers, fc.integer({ min: 1, max: 4 }), fc.boolean(), (members, least, keep) => {
       expect(leaderOf(members.toReversed(), least, keep)).toBe(leaderOf(members, least, keep));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });

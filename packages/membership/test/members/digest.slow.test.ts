@@ -7,7 +7,7 @@ const int32 = fc.integer({ min: -0x80000000, max: 0x7fffffff });
 const anyDigest = fc.record({ high: int32, low: int32 });
 
 describe("a digest", () => {
-  it("a digest does not depend on the order in which hashes are added", () => {
+  it("a digest does not depend on the order in which hashes are added", async () => {
     const property = fc.property(
       fc.array(anyDigest),
       fc.iterator(fc.nat(), { minLength: Infinity }),
@@ -17,23 +17,23 @@ describe("a digest", () => {
         expect(shuffled.map(({ part }) => part).reduce(combine, EMPTY_DIGEST)).toEqual(added);
       },
     );
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a digest has its previous value after a hash is removed again", () => {
+  it("a digest has its previous value after a hash is removed again", async () => {
     const property = fc.property(anyDigest, anyDigest, (whole, part) => {
       expect(combine(combine(whole, part), part)).toEqual(whole);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a digest is two signed 32-bit numbers and has one key", () => {
+  it("a digest is two signed 32-bit numbers and has one key", async () => {
     const property = fc.property(anyDigest, anyDigest, (a, b) => {
       const { high, low } = combine(a, b);
       for (const half of [high, low]) expect(half | 0).toBe(half);
       expect(digestKey(a) === digestKey(b)).toBe(sameDigest(a, b));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 });
 
@@ -59,9 +59,9 @@ describe("the hash of a text", () => {
     expect(texts.length - new Set(mixed).size).toBeLessThan(10);
   });
 
-  it("a hash that continues a prefix is the hash of the whole string", () => {
+  it("a hash that continues a prefix is the hash of the whole string", async () => {
     const anyText = fc.string({ unit: "binary" });
-    fc.assert(
+    await fc.assert(
       fc.property(anyText, anyText, (prefix, rest) => lowHashAfter(prefix)(rest) === hashText(prefix + rest).low),
     );
   });

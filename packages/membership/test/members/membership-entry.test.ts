@@ -15,22 +15,22 @@ const ofOne = anyEntry.map((any): MembershipEntry => {
 const double = new UniqueNode("test", "10.0.0.99", 7337, node(1).id);
 
 describe("entries of one node", () => {
-  it("merging entries is commutative", () => {
+  it("merging entries is commutative", async () => {
     const property = fc.property(ofOne, ofOne, (a, b) => {
       expect(mergeEntries(a, b)).toEqual(mergeEntries(b, a));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("merging entries is associative", () => {
+  it("merging entries is associative", async () => {
     const property = fc.property(ofOne, ofOne, ofOne, (a, b, c) => {
       expect(mergeEntries(mergeEntries(a, b), c)).toEqual(mergeEntries(a, mergeEntries(b, c)));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("merging an entry with itself changes nothing", () => {
-    fc.assert(
+  it("merging an entry with itself changes nothing", async () => {
+    await fc.assert(
       fc.property(ofOne, (a) => {
         expect(mergeEntries(a, a)).toEqual(a);
         expect(supersedes(a, a)).toBe(false);
@@ -39,7 +39,7 @@ describe("entries of one node", () => {
     );
   });
 
-  it("an entry supersedes another one exactly if merging changes that one", () => {
+  it("an entry supersedes another one exactly if merging changes that one", async () => {
     const property = fc.property(ofOne, ofOne, (news, known) => {
       const merged = mergeEntries(news, known);
       const changed =
@@ -49,7 +49,7 @@ describe("entries of one node", () => {
         merged.node.address !== known.node.address;
       expect(supersedes(news, known)).toBe(changed);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it.each([

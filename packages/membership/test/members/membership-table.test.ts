@@ -121,7 +121,7 @@ describe("merging an entry into the membership table", () => {
 describe("a membership table", () => {
   const views = fc.array(anyEntry, { maxLength: 25 });
 
-  it("the table does not depend on the order and number of deliveries", () => {
+  it("the table does not depend on the order and number of deliveries", async () => {
     const property = fc.property(views, fc.iterator(fc.nat(), { minLength: Infinity }), (entries, order) => {
       const shuffled = [...entries, ...entries]
         .map((each) => ({ each, at: Number(order.next().value) }))
@@ -131,20 +131,20 @@ describe("a membership table", () => {
       expect(other.digest).toEqual(one.digest);
       expect(other.snapshot.toString()).toBe(one.snapshot.toString());
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("merging two tables has the same result in both directions", () => {
+  it("merging two tables has the same result in both directions", async () => {
     const merged = (into: readonly MembershipEntry[], from: readonly MembershipEntry[]) =>
       tableOf(...into, ...tableOf(...from).table.members()).table.digest;
     const living = fc.array(anyEntry.filter(({ status }) => status !== "removed"));
     const property = fc.property(living, living, (a, b) => {
       expect(merged(a, b)).toEqual(merged(b, a));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a status never moves back, and removed members never return", () => {
+  it("a status never moves back, and removed members never return", async () => {
     const property = fc.property(views, (entries) => {
       const { table, changes } = tableOf();
       const reached = new Map<string, number>();
@@ -158,10 +158,10 @@ describe("a membership table", () => {
         reached.set(id, statusRank(change.to));
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("the reported changes, applied in order, result in the table's membership", () => {
+  it("the reported changes, applied in order, result in the table's membership", async () => {
     const property = fc.property(views, fc.array(fc.nat(8)), (entries, moves) => {
       const { table, changes } = tableOf();
       entries.forEach((each, at) => {
@@ -173,10 +173,10 @@ describe("a membership table", () => {
       const applied = changes.reduce((membership, change) => membership.apply(change), Membership.empty);
       expect(applied.toString()).toBe(table.snapshot.toString());
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("the digest, counts and addresses of the table match its members", () => {
+  it("the digest, counts and addresses of the table match its members", async () => {
     const property = fc.property(views, (entries) => {
       const { table } = tableOf(...entries);
       const members = [...table.members()];
@@ -188,7 +188,7 @@ describe("a membership table", () => {
         expect(table.livingAt(at)).toEqual(members.find((each) => each.node.address === at.address && isLiving(each)));
       }
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it("the table changes members only in the allowed order and numbers those that become up", () => {

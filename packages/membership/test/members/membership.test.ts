@@ -32,17 +32,17 @@ describe("a membership", () => {
     expect(membership.size).toBe(2);
   });
 
-  it("a membership with the difference to a later one applied equals the later one", () => {
+  it("a membership with the difference to a later one applied equals the later one", async () => {
     const property = fc.property(anyMembers, anyMembers, (before, after) => {
       const [from, to] = [new Membership(before), new Membership(after)];
       const applied = from.diff(to).reduce((membership, change) => membership.apply(change), from);
       expect(contents(applied)).toEqual(contents(to));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a membership has no difference to itself", () => {
-    fc.assert(
+  it("a membership has no difference to itself", async () => {
+    await fc.assert(
       fc.property(anyMembers, (members) => {
         expect(new Membership(members).diff(new Membership(members))).toEqual([]);
       }),

@@ -124,7 +124,7 @@ describe("the order of nodes", () => {
     expect(compareNodes(a, a)).toBe(0);
   });
 
-  it("the order of nodes is total, so that all nodes agree on the lowest", () => {
+  it("the order of nodes is total, so that all nodes agree on the lowest", async () => {
     const octet = fc.integer({ min: 0, max: 255 });
     const host = fc.oneof(
       fc.tuple(octet, octet, octet, octet).map((octets) => octets.join(".")),
@@ -137,6 +137,6 @@ describe("the order of nodes", () => {
       expect(compareNodes(a, b) === 0).toBe(a.toString() === b.toString());
       if (compareNodes(a, b) < 0 && compareNodes(b, c) < 0) expect(compareNodes(a, c)).toBeLessThan(0);
     });
-    fc.assert(property, { ...RUNS, numRuns: 1_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 1_000 });
   });
 });

@@ -38,7 +38,7 @@ const histories = fc.record({
   undisputedRead: share,
 });
 
-it("a node that is cut off has stopped its instances before the other side may remove it, with any settings", () => {
+it("a node that is cut off has stopped its instances before the other side may remove it, with any settings", async () => {
   const holds = fc.property(allTimes, histories, (times, history) => {
     const { confirmedMs, holdMs, noticeMs, stopMs } = times;
     const between = (first: number, last: number, share: number) => first + share * (last - first);
@@ -61,10 +61,10 @@ it("a node that is cut off has stopped its instances before the other side may r
     const removedAt = removableAt(times, { missingSince, accusedAt, calmSince, missedMostAt });
     expect(suspendedAt + holdMs + stopMs).toBeLessThan(removedAt);
   });
-  fc.assert(holds, { seed: 1, numRuns: 5_000 });
+  await fc.assert(holds, { seed: 1, numRuns: 5_000 });
 });
 
-it("a cluster that is cut off has stopped its instances before a new process may replace it, with any settings", () => {
+it("a cluster that is cut off has stopped its instances before a new process may replace it, with any settings", async () => {
   const ttls = fc.oneof(fc.constant(15_000), fc.integer({ min: 1_000, max: 600_000 }));
   // The times of the new process do not matter, because the record has the promise.
   const holds = fc.property(allTimes, ttls, share, (times, ttlMs, share) => {
@@ -76,5 +76,5 @@ it("a cluster that is cut off has stopped its instances before a new process may
     const suspendedAt = Math.min(selfFencesAt(share * ttlMs), HELD_PART * ttlMs);
     expect(suspendedAt + stopMs).toBeLessThan(replaceableAt(ttlMs, withinMs, ttlMs));
   });
-  fc.assert(holds, { seed: 1, numRuns: 5_000 });
+  await fc.assert(holds, { seed: 1, numRuns: 5_000 });
 });

@@ -13,10 +13,10 @@ it("of two clusters the one with more members stays, and of equal ones that with
   expect([isLarger(side(2, 1), side(3, 3)), isLarger(side(2, 3), side(2, 1))]).toEqual([false, false]);
 });
 
-it("of two clusters exactly one stays, and at least one if both count the same node as theirs", () => {
+it("of two clusters exactly one stays, and at least one if both count the same node as theirs", async () => {
   const property = fc.property(anySide, anySide, (us, them) => {
     const staying = Number(isLarger(us, them)) + Number(isLarger(them, us));
     expect(staying).toBeOneOf(us.lowest.id === them.lowest.id ? [1, 2] : [1]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

@@ -20,7 +20,7 @@ function decode(decoder: FrameDecoder, ...chunks: Buffer[]) {
 }
 
 describe("a frame decoder", () => {
-  it("a frame decoder returns the frames in order for any division of the stream", () => {
+  it("a frame decoder returns the frames in order for any division of the stream", async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 10 });
     const property = fc.property(frames, fc.array(fc.nat(300), { maxLength: 30 }), (sent, cuts) => {
       const stream = Buffer.concat(sent.map(framed));
@@ -30,7 +30,7 @@ describe("a frame decoder", () => {
       expect(oversized).toBeUndefined();
       expect(received.map((frame) => [...frame])).toEqual(sent.map((frame) => [...frame]));
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it("a frame decoder returns the frames of a stream that arrives byte by byte", () => {
@@ -93,7 +93,7 @@ describe("a frame decoder", () => {
     expect(seen).toEqual(["one"]);
   });
 
-  it("a frame decoder returns large and small frames in order, if it is stopped and their memory is recycled", () => {
+  it("a frame decoder returns large and small frames in order, if it is stopped and their memory is recycled", async () => {
     const sizes = fc.array(fc.constantFrom(0, 9, 65_536, 65_537, 70_000, 200_000), { maxLength: 6 });
     const property = fc.property(sizes, fc.integer({ min: 999, max: 150_000 }), fc.boolean(), (sizes, step, goesOn) => {
       const sent = sizes.map((size, index) => Buffer.alloc(size, `frame ${index}`));
@@ -109,7 +109,7 @@ describe("a frame decoder", () => {
       for (const _ of sent) decoder.push(Buffer.alloc(0), take);
       expect(equal).toEqual(sent.map(() => true));
     });
-    fc.assert(property, { ...RUNS, numRuns: 200 });
+    await fc.assert(property, { ...RUNS, numRuns: 200 });
   });
 
   it("a frame decoder uses the memory of a large frame again only after that was recycled", () => {

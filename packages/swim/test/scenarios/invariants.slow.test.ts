@@ -129,8 +129,8 @@ function play(steps: readonly Step[], seed: number): { network: SwimNetwork; wat
 const story = fc.tuple(fc.array(step, { maxLength: 40 }), fc.integer({ min: 1, max: 1e6 }));
 
 describe("arbitrary faults of three among seven nodes", () => {
-  it("incarnations only rise, messages are valid and bounded, and healthy nodes do not suspect each other", () => {
-    fc.assert(
+  it("incarnations only rise, messages are valid and bounded, and healthy nodes do not suspect each other", async () => {
+    await fc.assert(
       fc.property(story, ([steps, seed]) => {
         expect(play(steps, seed).watch.problems).toEqual([]);
       }),
@@ -138,8 +138,8 @@ describe("arbitrary faults of three among seven nodes", () => {
     );
   });
 
-  it("after the faults, all running nodes see each other as reachable and the killed ones as unreachable", () => {
-    fc.assert(
+  it("after the faults, all running nodes see each other as reachable and the killed ones as unreachable", async () => {
+    await fc.assert(
       fc.property(story, ([steps, seed]) => {
         const { network } = play(steps, seed);
         const running = network.nodes.filter(({ state }) => state === "running").map(({ index }) => index);
@@ -156,8 +156,8 @@ describe("arbitrary faults of three among seven nodes", () => {
     );
   });
 
-  it("two runs with the same seed are identical", () => {
-    fc.assert(
+  it("two runs with the same seed are identical", async () => {
+    await fc.assert(
       fc.property(story, ([steps, seed]) => {
         expect(play(steps, seed).watch.trace).toEqual(play(steps, seed).watch.trace);
       }),

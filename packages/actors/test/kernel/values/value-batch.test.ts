@@ -56,7 +56,7 @@ const plain = fc.oneof(
   leaf,
 );
 
-test("the quick writer and reader agree with msgpackr about plain data", () => {
+test("the quick writer and reader agree with msgpackr about plain data", async () => {
   const values = new ValueWriter(wire, MIB);
   values.pack({ a: 0, b: { c: 0 } });
   const shapes = values.takeShapes() ?? [];
@@ -79,7 +79,7 @@ test("the quick writer and reader agree with msgpackr about plain data", () => {
     expect(quick.toString("hex")).toBe(bytes.toString("hex", start, end));
     expect(reader.read(quick, 0, quick.length)).toStrictEqual(slowReader.unpack(quick, 0, quick.length));
   });
-  fc.assert(property, { numRuns: 1_000 });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 test("the quick reader leaves a value that is cut off or too long to msgpackr", () => {

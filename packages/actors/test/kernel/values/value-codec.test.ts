@@ -64,7 +64,7 @@ describe("sent values", () => {
     expect(Object.prototype.toString.call(across(value))).toBe(Object.prototype.toString.call(value));
   });
 
-  it("random combinations of these values arrive unchanged, in any order", () => {
+  it("random combinations of these values arrive unchanged, in any order", async () => {
     const { across } = wire();
     const values = fc.anything({
       withBigInt: true,
@@ -74,7 +74,7 @@ describe("sent values", () => {
       withTypedArray: false,
     });
     const sendable = values.filter((value) => !hasOddities(value));
-    fc.assert(
+    await fc.assert(
       fc.property(sendable, (value) => {
         expect(across(value)).toEqual(value);
       }),
@@ -174,9 +174,9 @@ describe("bytes of a malicious program", () => {
     expect(() => read(Buffer.from([0xc6, 0xff, 0xff, 0xff, 0xff]))).toThrow();
   });
 
-  it("random bytes are decoded or refused, and do not affect later values", () => {
+  it("random bytes are decoded or refused, and do not affect later values", async () => {
     const { across, reader } = wire();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 200 }), (bytes) => {
         try {
           reader.unpack(bytes, 0, bytes.length);

@@ -66,11 +66,11 @@ const sealed = { rollcall: "sealed", scheme: 1, nonce: "", body: "", proof: "" }
 const accept = { rollcall: "accept", protocol: "1.0.0", from, existing: "none" };
 
 describe("a handshake message", () => {
-  it("a handshake message is decoded as it was encoded", () => {
+  it("a handshake message is decoded as it was encoded", async () => {
     const property = fc.property(anyMessage, (message) => {
       expect(decodeHandshake(encodeHandshake(message))).toEqual(message);
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
   it("a handshake message is JSON with its kind, so that any version can read a refusal", () => {
@@ -160,20 +160,20 @@ describe("invalid handshake messages", () => {
     expect(decodeHandshake(bytes(value))).toBeUndefined();
   });
 
-  it("arbitrary bytes are not decoded and cause no exception", () => {
+  it("arbitrary bytes are not decoded and cause no exception", async () => {
     const property = fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
       expect(decodeHandshake(garbage)).toBeUndefined();
     });
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
   });
 
-  it("a modified handshake message is decoded completely or not at all", () => {
+  it("a modified handshake message is decoded completely or not at all", async () => {
     const property = fc.property(anyMessage, fc.nat(), fc.nat(255), (message, at, value) => {
       const frame = Buffer.from(encodeHandshake(message));
       frame[at % frame.length] = value;
       const decoded = decodeHandshake(frame);
       if (decoded !== undefined) expect(decodeHandshake(encodeHandshake(decoded))).toEqual(decoded);
     });
-    fc.assert(property, { ...RUNS, numRuns: 1_000 });
+    await fc.assert(property, { ...RUNS, numRuns: 1_000 });
   });
 });

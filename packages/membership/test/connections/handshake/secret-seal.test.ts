@@ -11,7 +11,7 @@ const message = Buffer.from("a message");
 const anyBytes = fc.uint8Array({ maxLength: 100 });
 
 describe("a sealed message", () => {
-  it("a sealed message opens with the same secret, as text or bytes, and the same context", () => {
+  it("a sealed message opens with the same secret, as text or bytes, and the same context", async () => {
     const property = fc.property(
       anyBytes,
       anyBytes,
@@ -21,7 +21,7 @@ describe("a sealed message", () => {
         expect(unseal(sealKeys(secret), about, body, proof)).toEqual(Buffer.from(said));
       },
     );
-    fc.assert(property, RUNS);
+    await fc.assert(property, RUNS);
     const { body, proof } = seal(keys, context, message);
     expect(unseal(sealKeys(Buffer.from("correct horse battery staple")), context, body, proof)).toEqual(message);
   });
