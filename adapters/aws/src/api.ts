@@ -81,11 +81,8 @@ export class Api<Module> {
     let mayRenew = this.#options.client === undefined;
     let mayAskTask = mayRenew;
     for (;;) {
-      const { until = 0, thrown } = this.#throttled ?? {};
-      if (until > this.#clock.now()) {
-        if (until >= deadline) throw explained(thrown);
-        await sleep(this.#clock, until - this.#clock.now(), signal);
-      }
+      const pauseMs = this.#pauseMs(deadline, explained);
+      if (pauseMs > 0) await sleep(this.#clock, pauseMs, signal);
       signal.throwIfAborted();
       const client = this.#client(module);
       let output: unknown;
@@ -108,10 +105,22 @@ export class Api<Module> {
       }
       this.#backoffMs /= 2;
       this.#destination ??= await destinationOf(client);
-      if (Array.isArray(Object(output)[list])) return output as never;
-      const what = `the response to ${action} has no ${list}. Check that url is an endpoint of ${this.#sdk.name}.`;
-      throw failure(this.#name, "INVALID_RESPONSE", what);
+      return this.#withList(output, action, list) as never;
     }
+  }
+
+  /** How long the API is still throttled. @throws its latest refusal if that lasts until the deadline */
+  #pauseMs(deadline: number, explained: (thrown: unknown) => Error): number {
+    const { until = 0, thrown } = this.#throttled ?? {};
+    const pauseMs = until - this.#clock.now();
+    if (pauseMs > 0 && until >= deadline) throw explained(thrown);
+    return pauseMs;
+  }
+
+  #withList(output: unknown, action: string, list: string): unknown {
+    if (Array.isArray(Object(output)[list])) return output;
+    const what = `the response to ${action} has no ${list}. Check that url is an endpoint of ${this.#sdk.name}.`;
+    throw failure(this.#name, "INVALID_RESPONSE", what);
   }
 
   /** Such as `in the region eu-west-1`, for messages. It makes no request. */

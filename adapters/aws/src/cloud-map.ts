@@ -44,29 +44,10 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
             unreadable(`${ServiceName} may have more instances than the ${MAX_RESULTS} that the API returns.`),
           );
         }
-        for (const { InstanceId, HealthStatus, Attributes = {} } of found?.Instances ?? []) {
-          const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT, AVAILABILITY_ZONE } =
-            Attributes;
-          const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
-          const host = AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME;
-          const port = options.port ?? Number(AWS_INSTANCE_PORT ?? options.defaultPort ?? NODE_PORT);
-          if (host === undefined || !isPort(port)) {
-            const what =
-              host === undefined ? "an address, such as AWS_INSTANCE_IPV4" : "a valid port in AWS_INSTANCE_PORT";
-            instances.push(unreadable(`${InstanceId} has no attribute with ${what}.`));
-            continue;
-          }
-          instances.push({
-            // An id is unique only within its service.
-            id: services.length > 1 ? `${ServiceName}/${InstanceId}` : String(InstanceId),
-            host,
-            port,
-            metadata: {
-              ...(AVAILABILITY_ZONE && { zone: AVAILABILITY_ZONE }),
-              ...Object.fromEntries(custom),
-              ...(HealthStatus === "UNHEALTHY" && { ready: "false" }),
-            },
-          });
+        for (const summary of found?.Instances ?? []) {
+          // An id is unique only within its service.
+          const id = services.length > 1 ? `${ServiceName}/${summary.InstanceId}` : String(summary.InstanceId);
+          instances.push(toInstance(id, summary, options));
         }
       }
       return { instances, requests: services.length, unknown };
@@ -81,4 +62,32 @@ export function cloudMapDiscovery(given: CloudMapDiscoveryOptions): DefinedDisco
       taskAddress(name, signal, async (_container, isHostMode) => (isHostMode ? {} : addressInFile(name, port))),
     dispose: () => api.dispose(),
   });
+}
+
+/** An instance in the response to `DiscoverInstances`. */
+interface Summary {
+  readonly InstanceId?: string | undefined;
+  readonly HealthStatus?: string | undefined;
+  readonly Attributes?: Readonly<Record<string, string>> | undefined;
+}
+
+function toInstance(
+  id: string,
+  { InstanceId, HealthStatus, Attributes = {} }: Summary,
+  options: Pick<CloudMapDiscoveryOptions, "defaultPort" | "port">,
+): InstanceLike {
+  const { AWS_INSTANCE_IPV4, AWS_INSTANCE_IPV6, AWS_INSTANCE_CNAME, AWS_INSTANCE_PORT, AVAILABILITY_ZONE } = Attributes;
+  const custom = Object.entries(Attributes).filter(([key]) => !key.startsWith("AWS_"));
+  const host = AWS_INSTANCE_IPV4 ?? AWS_INSTANCE_IPV6 ?? AWS_INSTANCE_CNAME;
+  const port = options.port ?? Number(AWS_INSTANCE_PORT ?? options.defaultPort ?? NODE_PORT);
+  if (host === undefined || !isPort(port)) {
+    const what = host === undefined ? "an address, such as AWS_INSTANCE_IPV4" : "a valid port in AWS_INSTANCE_PORT";
+    return unreadable(`${InstanceId} has no attribute with ${what}.`);
+  }
+  const metadata = {
+    ...(AVAILABILITY_ZONE && { zone: AVAILABILITY_ZONE }),
+    ...Object.fromEntries(custom),
+    ...(HealthStatus === "UNHEALTHY" && { ready: "false" }),
+  };
+  return { id, host, port, metadata };
 }

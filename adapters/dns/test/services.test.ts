@@ -176,7 +176,7 @@ describe("targets without additional addresses", () => {
     );
     let most = 0;
     const found = world.discovery({ type: "A" }).lookup();
-    found.then(() => {});
+    void found.then(() => {});
     for (let time = 0; time < 150; time++) {
       await world.clock.advance(1);
       most = Math.max(most, world.servers.open);

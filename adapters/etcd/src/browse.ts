@@ -161,7 +161,7 @@ class Session {
     const { folder, keepAliveMs, progressMs, timeoutMs } = this.#options;
     // Without pings, only this request notices a member that hangs.
     const intervalMs = this.#etcd.hasPings ? progressMs : Math.min(keepAliveMs, progressMs);
-    this.#pause = this.#clock.schedule(intervalMs, async () => {
+    const compare = async () => {
       const answers = this.#answers;
       try {
         const summary = await untraced(() => this.#etcd.summary(folder));
@@ -173,7 +173,8 @@ class Session {
         if (!isSlow) this.#fail(error as Error);
       }
       if (!this.#over) this.#compareLater();
-    });
+    };
+    this.#pause = this.#clock.schedule(intervalMs, () => void compare());
   }
 
   #isAt({ count, newest }: Summary): boolean {

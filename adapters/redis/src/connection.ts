@@ -49,7 +49,7 @@ export function connectionOf(client: RedisClient, timeoutMs: number, clock: Cloc
     async subscriber() {
       // Otherwise each attempt would leave a connection on a server that hangs.
       const lingering = last?.lingering;
-      if (lingering) await waits.within(timeoutMs, () => lingering);
+      if (lingering !== undefined) await waits.within(timeoutMs, () => lingering);
       last = await duplicate(client);
       last.sentinelErrors = watchSentinels(last.client);
       return last;

@@ -38,17 +38,10 @@ export class FilePattern {
   reader(request: SessionRequest): () => Promise<InstanceLike[] | undefined> {
     let before: ReadonlyMap<string, Seen> | undefined;
     return async () => {
-      const now = new Map<string, Seen>();
       // Includes files that have gone, because an editor removes a file for a moment.
       const files = [...new Set([...(await this.#list()), ...(before?.keys() ?? [])])].sort();
       await this.#checkSize(files);
-      const budget = new ListBudget(this.#options.maxBytes);
-      for (let at = 0; at < files.length; at += BATCH) {
-        const batch = files.slice(at, at + BATCH);
-        const read = await Promise.all(batch.map((file) => this.#read(file, before?.get(file), budget, request)));
-        if (budget.refusal) throw notUsable(this.#options, budget.refusal);
-        for (const [index, file] of batch.entries()) now.set(file, read[index] as Seen);
-      }
+      const now = await this.#readAll(files, before, request);
       const present = new Set(await this.#list());
       request.signal.throwIfAborted();
       for (const [file, { text }] of now) if (text === undefined && !present.has(file)) now.delete(file);
@@ -67,6 +60,22 @@ export class FilePattern {
         throw notUsable(this.#options, cause);
       }
     };
+  }
+
+  async #readAll(
+    files: readonly string[],
+    before: ReadonlyMap<string, Seen> | undefined,
+    request: SessionRequest,
+  ): Promise<Map<string, Seen>> {
+    const now = new Map<string, Seen>();
+    const budget = new ListBudget(this.#options.maxBytes);
+    for (let at = 0; at < files.length; at += BATCH) {
+      const batch = files.slice(at, at + BATCH);
+      const read = await Promise.all(batch.map((file) => this.#read(file, before?.get(file), budget, request)));
+      if (budget.refusal) throw notUsable(this.#options, budget.refusal);
+      for (const [index, file] of batch.entries()) now.set(file, read[index] as Seen);
+    }
+    return now;
   }
 
   /** A file that is too large by itself does not count, because it is reported and not read. */

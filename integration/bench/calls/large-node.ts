@@ -52,7 +52,7 @@ const rollcall: Candidate<Call> = {
 const floor: Candidate<Call> = {
   serve: () =>
     serveChannels<Asked, Document | number>((asked, channel) => {
-      respond(asked).then((response) => channel.send(response));
+      void respond(asked).then((response) => channel.send(response));
     }),
   async connect(port) {
     const waiting: ((response: Document | number) => void)[] = [];

@@ -19,7 +19,7 @@ export const node: LoadNode = {
       return answer;
     };
     return serveChannels<Request, Answer>(([number, actor, order], channel) => {
-      place(actor, order).then((answer) => channel.send([number, answer]));
+      void place(actor, order).then((answer) => channel.send([number, answer]));
     });
   },
   async connect(_scenario, port) {

@@ -124,7 +124,7 @@ describe("a broadcast over three processes", () => {
   it("reaches rooms that are numbers", async () => {
     const { events, first, nsp, third } = await connectAll();
     await third.run(({ io }, name) => {
-      for (const socket of io.of(name).sockets.values()) socket.join(123 as unknown as string);
+      for (const socket of io.of(name).sockets.values()) void socket.join(123 as unknown as string);
     }, nsp);
     await first.run(({ io }, name) => {
       io.of(name)

@@ -68,6 +68,7 @@ it("a client that comes back also gets what is emitted while a middleware checks
   client.io.engine.close();
   await next(socket, "disconnect");
   first.io.emit("away");
+  // biome-ignore lint/nursery/noMisusedPromises: applications write their middleware like this
   second.io.use(async (_, accept) => {
     first.io.emit("checking");
     first.io.to("other room").emit("foreign");

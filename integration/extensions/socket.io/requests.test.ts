@@ -21,7 +21,7 @@ describe("fetchSockets() over three processes", () => {
     const { clients, first, nsp, second } = await connectAll();
     await second.run(({ io }, name) => {
       for (const socket of io.of(name).sockets.values()) {
-        socket.join("red");
+        void socket.join("red");
         socket.data = { user: "ann", since: new Date(0), bytes: Buffer.from([1]) };
       }
     }, nsp);
@@ -67,7 +67,7 @@ describe("fetchSockets() over three processes", () => {
       async ({ io }, { id, name }) => {
         const [socket] = await io.of(name).in(id).fetchSockets();
         if (socket === undefined) throw new Error("The socket is missing.");
-        socket.join("red");
+        void socket.join("red");
         io.of(name).to("red").emit("in red");
         socket.leave("red");
         io.of(name).to("red").emit("in red again");

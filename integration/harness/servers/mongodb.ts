@@ -170,6 +170,7 @@ export class ReplicaSet implements AsyncDisposable {
     const set = (mode: string) =>
       Promise.all(secondaries.map((member) => member.admin({ configureFailPoint: "stopReplProducer", mode })));
     await set("alwaysOn");
+    // biome-ignore lint/nursery/noMisusedPromises: `finally` waits for the promise that its callback returns
     await during().finally(() => set("off"));
   }
 

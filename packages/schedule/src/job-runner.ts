@@ -416,7 +416,7 @@ export class JobRunner {
     };
     // The run outlives a request that calls `runNow`, and its end may start the next one.
     const succeeded = () => record("succeeded");
-    detached(() => new Promise((resolve) => resolve(job(given))).then(succeeded, failed).then(ended));
+    void detached(() => new Promise((resolve) => resolve(job(given))).then(succeeded, failed).then(ended));
   }
 
   #record(outcome: RunOutcome, thrown?: unknown): void {

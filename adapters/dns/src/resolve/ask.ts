@@ -91,7 +91,7 @@ export async function ask(question: Question, options: AskOptions): Promise<Answ
       if (server === undefined || failures.size === order.length) throw combined([...failures.values()]);
       if (failures.has(server)) continue;
       wake = new AbortController();
-      start(server, turn < order.length && !withoutEdns.has(server));
+      void start(server, turn < order.length && !withoutEdns.has(server));
       const waitMs = retransmitMs * 2 ** Math.floor(turn / order.length);
       await sleep(clock, waitMs, AbortSignal.any([signal, wake.signal]));
       for (let next = outcomes.shift(); next !== undefined; next = outcomes.shift()) {

@@ -96,7 +96,7 @@ export class SocketLink implements Link {
   }
 
   send(message: Message, to?: Peer): Promise<void> {
-    if (this.#closing) return Promise.resolve();
+    if (this.#closing !== undefined) return Promise.resolve();
     const sending = new Promise<void>((resolve) => {
       const done = (error?: Error | null) => {
         // An unreachable client is not a fault of the link, and a full buffer only loses one packet.

@@ -118,7 +118,7 @@ class OpenSocketNetwork implements OpenNetwork {
    * 11), because its sender may be forged.
    */
   #received(link: SocketLink, message: Message, from: Peer): void {
-    if (!this.#up.has(link) || this.#closing) return;
+    if (!this.#up.has(link) || this.#closing !== undefined) return;
     const [, zone] = from.address.split("%", 2);
     const isHere = zone === undefined ? link.isLocal(from.address) : zone === link.zone;
     if (isHere) this.#listener.received(link, message, from);

@@ -37,7 +37,7 @@ export function checkOutsFrom(pool: Pool): CheckOut {
     }
   };
   return async (signal) => {
-    if (freed) await freed;
+    if (freed !== undefined) await freed;
     signal.throwIfAborted();
     const { totalCount, waitingCount } = pool;
     const [request = pool.connect()] = waitingCount === 0 ? [] : givenUp;

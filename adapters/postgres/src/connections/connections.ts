@@ -135,8 +135,7 @@ export class Connections {
         if (!taker.login) {
           const isHopeless = this.#refusal !== earlier && this.#all.size + this.#logins.size === 0;
           if (this.#refusal && (isHopeless || leftMs <= 0)) throw this.#refusal.error;
-          if (waitMs <= 0 && !mayLogIn)
-            throw new Error(this.#all.size > 0 ? "All connections stayed busy" : "Connection timeout");
+          if (waitMs <= 0 && !mayLogIn) throw this.#timedOut();
           if (waitMs <= 0) void this.#logIn(server, logIn, taker);
         }
         const given = await this.#wait(server, taker, waitMs, signal);
@@ -146,6 +145,10 @@ export class Connections {
       this.#takers--;
       if (this.#logins.size > this.#takers + this.#spare) taker.login?.abort();
     }
+  }
+
+  #timedOut(): Error {
+    return new Error(this.#all.size > 0 ? "All connections stayed busy" : "Connection timeout");
   }
 
   /** Takes back a connection that has no user any more. */

@@ -18,6 +18,8 @@ const CONDITIONS: Record<Exclude<Role, "any">, string> = {
   "prefer-standby": "pg_is_in_recovery()",
 };
 
+type Failure = Error & { code?: string; severity?: string };
+
 /** Returns a function that connects to the first host that admits it and has the role in `target_session_attrs`. */
 export function failover(attempts: Attempts): (dialer: Dialer, signal: AbortSignal) => Promise<Connection> {
   const avoidedUntil = new Map<Host, number>();
@@ -27,7 +29,7 @@ export function failover(attempts: Attempts): (dialer: Dialer, signal: AbortSign
     const now = clock.now();
     const rank = (host: Host) => Math.max(now, avoidedUntil.get(host) ?? now);
     const order = (isShuffled ? shuffled(hosts, random) : hosts).toSorted((one, other) => rank(one) - rank(other));
-    const failures = new Map<Host, Error & { code?: string; severity?: string }>();
+    const failures = new Map<Host, Failure>();
     for (const wanted of role === "prefer-standby" ? ([role, "any"] as const) : [role]) {
       for (const host of order) {
         if (rank(host) > now && failures.has(host)) continue;
@@ -45,14 +47,7 @@ export function failover(attempts: Attempts): (dialer: Dialer, signal: AbortSign
         }
       }
     }
-    const errors = [...failures.values()];
-    if (errors.length === 1) throw errors[0];
-    const message = [...failures]
-      .map(([{ address }, { message, code }]) => `${address}: ${message || code}`)
-      .join("; ");
-    // The code of a server that has responded says more than that of the network.
-    const telling = errors.find(({ severity }) => severity) ?? errors.find(({ code = "E" }) => !/^E[A-Z]*$/.test(code));
-    throw Object.assign(new Error(message), { code: telling?.code, severity: telling?.severity });
+    throw combined(failures);
   };
 }
 
@@ -70,4 +65,14 @@ async function connectAs(role: Role, dialer: Dialer, host: Host, signal: AbortSi
     hangUp(connection.client);
     throw error;
   }
+}
+
+/** One error for the failures of all hosts. */
+function combined(failures: ReadonlyMap<Host, Failure>): unknown {
+  const errors = [...failures.values()];
+  if (errors.length === 1) return errors[0];
+  const message = [...failures].map(([{ address }, { message, code }]) => `${address}: ${message || code}`).join("; ");
+  // The code of a server that has responded says more than that of the network.
+  const telling = errors.find(({ severity }) => severity) ?? errors.find(({ code = "E" }) => !/^E[A-Z]*$/.test(code));
+  return Object.assign(new Error(message), { code: telling?.code, severity: telling?.severity });
 }

@@ -8,7 +8,7 @@ import { type Candidate, handle, type Order } from "../candidate.ts";
 export const floor: Candidate = {
   serve: () =>
     serveChannels<[number, Order], [number, number]>(([number, order], channel) => {
-      handle(order).then((answer) => channel.send([number, answer]));
+      void handle(order).then((answer) => channel.send([number, answer]));
     }),
   async connect(port) {
     const waiting = new Map<number, (answer: number) => void>();

@@ -9,7 +9,7 @@ export const candidate: Candidate = {
     const connection = await connect({ servers });
     connection.subscribe(SUBJECT, {
       callback: (_, message) => {
-        handle(message.json<Order>()).then((id) => message.respond(JSON.stringify(id)));
+        void handle(message.json<Order>()).then((id) => message.respond(JSON.stringify(id)));
       },
     });
     await connection.flush();

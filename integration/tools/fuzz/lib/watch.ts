@@ -62,6 +62,7 @@ export function watch(program: string, options: WatchOptions): Promise<Result> {
   worker.on("message", resolve);
   worker.on("error", (error: Error) => broken(error.stack ?? String(error)));
   worker.on("exit", (code) => broken(`The thread ended with code ${code}.`));
+  // biome-ignore lint/nursery/noMisusedPromises: `finally` waits for the promise that its callback returns
   return promise.finally(async () => {
     clearInterval(look);
     signal.removeEventListener("abort", stop);

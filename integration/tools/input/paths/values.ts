@@ -147,7 +147,7 @@ export const VALUE_PATHS = {
   async "an event or the data of a Socket.IO client"(probe, world) {
     const { far, near } = await socketServers(world);
     const { received, socket } = await connect(far);
-    socket.join(probe.id);
+    void socket.join(probe.id);
     const value = (): unknown => parseInput(finite(probe.json));
     // Clients get JSON, in which a hole is `null`.
     const sent = (): unknown => JSON.parse(JSON.stringify(value()));

@@ -50,7 +50,7 @@ export const announcing: readonly BrokenAdapter[] = [
     that: "resolves announce before the registration",
     make: announcingBy((announce, correct) => async (self, request) => {
       request?.signal?.throwIfAborted();
-      if (correct.disposing) throw correct.disposedError();
+      if (correct.isDisposing) throw correct.disposedError();
       await correct.lookup();
       const later = new Promise((resolve) => setTimeout(resolve, 20)).then(() => announce(self, request));
       later.catch(() => {});
@@ -270,7 +270,7 @@ export const announcing: readonly BrokenAdapter[] = [
       const standing = await announce(self, rest);
       signal?.throwIfAborted();
       signal?.addEventListener("abort", () => void standing[Symbol.asyncDispose]());
-      if (correct.disposing) throw correct.disposedError();
+      if (correct.isDisposing) throw correct.disposedError();
       return standing;
     }),
     rejectedBy: "announce leaves nothing registered if its signal aborts in flight",
@@ -289,10 +289,10 @@ export const announcing: readonly BrokenAdapter[] = [
       const correct = new HandWrittenDiscovery(options);
       return replaced(correct, {
         async announce(self, request) {
-          if (correct.disposing) throw correct.disposedError();
+          if (correct.isDisposing) throw correct.disposedError();
           request?.signal?.throwIfAborted();
           await options.registry.put(keyOf(self), encode(self));
-          if (correct.disposing) throw correct.disposedError();
+          if (correct.isDisposing) throw correct.disposedError();
           return correct.announce(self, request);
         },
       });

@@ -53,7 +53,7 @@ function sharingAClient(): BrokenAdapter["make"] {
     const client = clients.get(options.registry) ?? correct;
     clients.set(options.registry, client);
     return replaced(correct, {
-      subscribe: (request) => (client.disposing && correct.disposing ? correct : client).subscribe(request),
+      subscribe: (request) => (client.disposing && correct.isDisposing ? correct : client).subscribe(request),
     });
   };
 }
@@ -116,7 +116,7 @@ function queueing(options: HandWrittenOptions) {
           if (queue.length === 0) pull();
           const oldest = queue[0] as Promise<IteratorResult<Listing>>;
           return oldest.then((result) => {
-            if (queue[0] === oldest && queue.length > 1) queue.shift();
+            if (queue[0] === oldest && queue.length > 1) void queue.shift();
             return request?.signal?.aborted ? { done: true, value: undefined } : result;
           });
         },

@@ -35,7 +35,7 @@ export const disposal: readonly BrokenAdapter[] = [
   {
     that: "does not end its subscriptions when it is disposed",
     make: partly((immortal, correct) => ({
-      subscribe: (request) => (correct.disposing ? correct : immortal).subscribe(request),
+      subscribe: (request) => (correct.isDisposing ? correct : immortal).subscribe(request),
     })),
     rejectedBy: "dispose ends a subscription that waits for a change",
     says: /had not ended after 100 ms: dispose ends every subscription normally/,
@@ -47,7 +47,7 @@ export const disposal: readonly BrokenAdapter[] = [
       let first: Promise<unknown> = Promise.resolve();
       return {
         subscribe(request) {
-          if (correct.disposing) return correct.subscribe(request);
+          if (correct.isDisposing) return correct.subscribe(request);
           const inner = immortal.subscribe(request);
           let begun = false;
           return iterable({
@@ -104,7 +104,7 @@ export const disposal: readonly BrokenAdapter[] = [
   {
     that: "allows lookups after dispose",
     make: partly((immortal, correct) => ({
-      lookup: (request) => (correct.disposing ? immortal : correct).lookup(request),
+      lookup: (request) => (correct.isDisposing ? immortal : correct).lookup(request),
     })),
     rejectedBy: "a lookup after dispose fails with DISPOSED",
     says: /lookup succeeded: after dispose, lookup must fail with a DiscoveryError of code DISPOSED/,
@@ -113,7 +113,7 @@ export const disposal: readonly BrokenAdapter[] = [
     that: "ends new subscriptions normally after dispose",
     make: partly((_, correct) => ({
       subscribe: (request) =>
-        correct.disposing
+        correct.isDisposing
           ? iterable({ next: async () => ({ done: true, value: undefined }) })
           : correct.subscribe(request),
     })),
@@ -123,7 +123,7 @@ export const disposal: readonly BrokenAdapter[] = [
   {
     that: "allows announcements after dispose",
     make: partly((immortal, correct) => ({
-      announce: (self, request) => (correct.disposing ? immortal : correct).announce(self, request),
+      announce: (self, request) => (correct.isDisposing ? immortal : correct).announce(self, request),
     })),
     rejectedBy: "an announcement after dispose fails with DISPOSED",
     says: /announce succeeded: after dispose, announce must fail/,
@@ -139,7 +139,7 @@ export const disposal: readonly BrokenAdapter[] = [
     that: "reports an outage when dispose ends a lookup in flight",
     make: partly((_, correct) => ({
       async lookup(request) {
-        const begunBefore = correct.disposing === undefined;
+        const begunBefore = correct.isDisposing === undefined;
         return correct.lookup(request).catch((error) => {
           const late = begunBefore && isDiscoveryError(error) && error.code === "DISPOSED";
           throw late ? correct.wrap(new Error("socket closed")) : error;

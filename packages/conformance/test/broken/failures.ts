@@ -36,7 +36,7 @@ function whenItFails(
                 live = true;
                 return result;
               } catch (error) {
-                if (left || correct.disposing) throw error;
+                if (left || correct.isDisposing) throw error;
                 const reaction = await react({ correct, open, live });
                 if (!("next" in reaction)) return reaction;
                 inner = reaction;
@@ -172,7 +172,7 @@ export const failures: readonly BrokenAdapter[] = [
           return iterable({
             next: () =>
               inner.next().catch((error) => {
-                if (!correct.disposing) inner = correct.subscribe(request);
+                if (!correct.isDisposing) inner = correct.subscribe(request);
                 throw error;
               }),
             return: () => inner.return(),
@@ -258,7 +258,7 @@ export const failures: readonly BrokenAdapter[] = [
       return replaced(correct, {
         async announce(self, request) {
           request?.signal?.throwIfAborted();
-          if (correct.disposing) throw correct.disposedError();
+          if (correct.isDisposing) throw correct.disposedError();
           const announcing = correct.announce(self, request);
           announcing.catch(() => {});
           return { instance: self, [Symbol.asyncDispose]: async () => (await announcing)[Symbol.asyncDispose]() };

@@ -33,6 +33,7 @@ export class HandWrittenDiscovery implements ServiceDiscovery, Announcer {
   readonly registry: Registry;
   readonly ending = new AbortController();
   readonly announcements = new Set<Announcement>();
+  isDisposing = false;
   disposing: Promise<void> | undefined;
 
   constructor(options: HandWrittenOptions) {
@@ -113,6 +114,7 @@ export class HandWrittenDiscovery implements ServiceDiscovery, Announcer {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.isDisposing = true;
     this.disposing ??= this.release();
     return this.disposing;
   }

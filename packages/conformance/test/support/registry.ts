@@ -109,7 +109,7 @@ function abandonable(promise: Promise<void>, signal: AbortSignal | undefined): P
     const abort = () => reject(signal?.reason);
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort, { once: true });
-    promise.then(() => {
+    void promise.then(() => {
       signal?.removeEventListener("abort", abort);
       resolve();
     });

@@ -37,7 +37,7 @@ export class ClientUses {
       await sleep(this.#clock, CLOSING_MS, use.signal);
       if (!use.signal.aborted) this.#end(use, report);
     };
-    const leave = signal && onAbort(signal, giveUp);
+    const leave = signal && onAbort(signal, () => void giveUp());
     const wasAborted = signal?.aborted;
     try {
       await this.closed;

@@ -91,7 +91,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
   const guarded = (method: AnyMethod) => (input: unknown, request?: ClaimRequest) =>
     new Promise<never>((resolve, reject) => {
       const parent = request?.signal;
-      if (disposed) throw isDisposed();
+      if (disposed !== undefined) throw isDisposed();
       parent?.throwIfAborted();
       const controller = new AbortController();
       let cancel: (() => void) | undefined;
@@ -114,7 +114,7 @@ export function defineStore(definition: StoreDefinition): DefinedStore {
       const logger = request?.logger;
       const { guardOf, peeked }: ClaimRequest = (method === "claim" && request) || {};
       const savings = { ...(guardOf && { guardOf }), ...(peeked && { peeked }) };
-      untraced(() =>
+      void untraced(() =>
         ask(method, input, {
           signal,
           ...(maxBytes !== undefined && { maxBytes }),

@@ -278,8 +278,9 @@ describe("gossip over a network that loses, repeats and reorders messages", () =
     const { peers, mail } = network;
     const peer = (which: number) => peers[which % peers.length] as GossipPeer;
     for (const each of steps) {
-      const at = mail.length === 0 ? -1 : each.which % mail.length;
-      if (each.kind === "deliver" && at >= 0) for (const letter of mail.splice(at, 1)) network.deliver(letter);
+      // Without mail, this is NaN.
+      const at = each.which % mail.length;
+      if (each.kind === "deliver" && at >= 0) network.deliver(mail.splice(at, 1)[0]!);
       else if (each.kind === "lose" && at >= 0) mail.splice(at, 1);
       else if (each.kind === "repeat" && at >= 0) mail.push(mail[at] as (typeof mail)[number]);
       else if (each.kind === "associate") network.associate(peer(each.which), peer(each.other));

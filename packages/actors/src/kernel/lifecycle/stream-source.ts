@@ -89,6 +89,7 @@ export class StreamSource extends DistributedActor.with("read", "end") {
     return cursor === undefined ? part : { ...part, cursor };
   }
 
+  // biome-ignore lint/complexity/noExcessiveCognitiveComplexity: what goes into one part depends on the number of ticks, and a further async function would add some
   async #take(credit: number): Promise<StreamPart> {
     const { clock, turns } = this.#services.node;
     const run = this.#run;

@@ -99,12 +99,13 @@ export class LoadQueue<Found extends StoredRecord | null> {
   #loadSoon(): void {
     const { clock, live } = this.#context;
     if (this.#loading !== undefined || !this.#mayLoad()) return;
-    this.#loading = clock.schedule(0, async () => {
+    const load = async () => {
       const mayLoad = this.#mayLoad();
       const only = mayLoad && live?.isFull() ? await live.admit(() => this.#waiting()) : undefined;
       this.#loading = undefined;
       if (mayLoad) await this.#send(only === undefined ? this.#take() : [only]);
-    });
+    };
+    this.#loading = clock.schedule(0, () => void load());
   }
 
   #mayLoad(): boolean {

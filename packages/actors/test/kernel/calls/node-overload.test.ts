@@ -83,11 +83,11 @@ describe.each(["its own node", "another node"])("a node with many actors that co
 
   it.each([100, 1_000])("works for callers that still wait, and recovers at once, with %d actors", async (actors) => {
     await using world = await scene(actors);
-    await world.traffic(3, 6_000);
+    void (await world.traffic(3, 6_000));
     world.waits.length = 0;
     const during = await world.traffic(3, 14_000);
     const inTime = world.waits.filter((waitMs) => waitMs + CALL_MS < TIMEOUT_MS);
-    await world.traffic(1 / 3, 2_000);
+    void (await world.traffic(1 / 3, 2_000));
     expect(await world.outcomes(await world.traffic(1 / 3, 5_000))).toEqual(["answered"]);
     expect(inTime.length).toBeGreaterThan((0.85 * 14_000) / CALL_MS);
     // The news of a timeout can arrive during the call before.
@@ -100,7 +100,7 @@ describe.each(["its own node", "another node"])("a node with many actors that co
   it("answers a burst that fits, also right after one that did not", async () => {
     await using world = await scene();
     expect(await world.outcomes(world.burst(300))).toContain("unknown");
-    await world.traffic(1 / 3, 300);
+    void (await world.traffic(1 / 3, 300));
     expect(await world.outcomes(world.burst(90))).toEqual(["answered"]);
   });
 

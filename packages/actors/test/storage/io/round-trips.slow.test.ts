@@ -20,6 +20,7 @@ class DistantWorld extends StoredWorld {
       async (input: Input, request?: StoreRequest) => {
         const travel = () => sleep(this.clock, this.tripMs(node) / 2, request?.signal);
         await travel();
+        // biome-ignore lint/nursery/noMisusedPromises: `finally` waits for the promise that its callback returns
         return await send(input, request).finally(travel);
       };
     const { claim, commit, peek, read } = store as Required<Store>;

@@ -64,6 +64,7 @@ it("a timer that has read a write which is lost with its instance calls no other
   const { boxes } = await world.add();
   const hanging = world.call(boxes.get("a"), (storage, { clock }) => {
     storage.set("count", 5);
+    // biome-ignore lint/nursery/noMisusedPromises: the clock of an actor takes asynchronous callbacks
     clock.schedule(10, async () => {
       const count = storage.get<number>("count");
       await sleep(world.clock, 20_000);

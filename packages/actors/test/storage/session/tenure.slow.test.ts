@@ -204,6 +204,7 @@ describe("a node that wakes from a pause in which another cluster has taken its 
     await using world = new StoredWorld();
     const [owner, other] = [await world.add(), await addStranger(world)];
     await world.run(owner.boxes.get("a"), (storage, { clock }) => {
+      // biome-ignore lint/nursery/noMisusedPromises: the clock of an actor takes asynchronous callbacks
       clock.schedule(1_000, async () => await owner.boxes.get("copy").add(storage.get<number>("count") ?? 100));
     });
     world.pause(owner.system, 5_000);

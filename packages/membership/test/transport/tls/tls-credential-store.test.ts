@@ -60,7 +60,7 @@ async function keep(change: Partial<TlsSettings> = {}, wallClock = () => Date.no
   };
   const start = async () => {
     await store.load();
-    store.watch();
+    void store.watch();
   };
   return { store, settings, file, write, look, start, logged, taken, clock };
 }

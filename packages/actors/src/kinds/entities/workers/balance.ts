@@ -78,6 +78,22 @@ export function balance(
     put(shard, to);
   };
 
+  // Move failing shards, and give their hosts a margin of two for each worker. A worker that has left a host widens the
+  // gap by two, and closing that gap would move healthy workers to the host.
+  const moveFailing = (): Map<Load, number> => {
+    const margins = new Map<Load, number>();
+    for (const load of loads) {
+      if (load.isAvoided) margins.set(load, 2 * total);
+      for (const [shard, { failures, position }] of load.failed ?? []) {
+        margins.set(load, (margins.get(load) ?? 0) + 2 * weightOf(shard));
+        if (failures === 0 || !load.shards.has(shard)) continue;
+        const isLatest = loads.every((other) => other === load || positionOf(shard, other) < position);
+        if (isLatest) move(shard, load, lowestFor(shard));
+      }
+    }
+    return margins;
+  };
+
   const homeless: number[] = [];
   for (const [shard, weight] of weights.entries()) {
     const load = bySeat.get(before[shard]?.seat ?? Number.NaN);
@@ -91,18 +107,7 @@ export function balance(
     put(shard, !isBelow(least, home) || home.excess - least.excess + 1 <= tolerance / 4 ? home : least);
   }
 
-  // Move failing shards, and give their hosts a margin of two for each worker. A worker that has left a host widens the
-  // gap by two, and closing that gap would move healthy workers to the host.
-  const margins = new Map<Load, number>();
-  for (const load of loads) {
-    if (load.isAvoided) margins.set(load, 2 * total);
-    for (const [shard, { failures, position }] of load.failed ?? []) {
-      margins.set(load, (margins.get(load) ?? 0) + 2 * weightOf(shard));
-      if (failures === 0 || !load.shards.has(shard)) continue;
-      const isLatest = loads.every((other) => other === load || positionOf(shard, other) < position);
-      if (isLatest) move(shard, load, lowestFor(shard));
-    }
-  }
+  const margins = moveFailing();
   const padded = (load: Load) => ({ excess: load.excess + (margins.get(load) ?? 0), others: load.others });
   const receiver = () => loads.reduce((one, other) => (isBelow(padded(other), padded(one)) ? other : one));
   const movable = (from: Load, to: Load) => [...from.shards].filter((shard) => !to.failed?.has(shard));

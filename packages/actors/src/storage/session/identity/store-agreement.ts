@@ -196,9 +196,7 @@ export class StoreAgreement {
     const isSameId = storeIdOf(tag) === id;
     if (isSameId && user === undefined && !this.#isCopy) this.#own = tag;
     if (this.#own === tag) this.#isCopy = false;
-    else if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#context.proofs.sign());
-    else if (user !== undefined)
-      this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
+    else this.#compare(now, tag, isSameId, user);
     // While another host reports a different database, check that this node's database has not been replaced. An idle
     // node would not notice that by itself.
     const isDisputed = [...others.values()].some(({ kind }) => kind === "refused" || kind === "differs");
@@ -210,16 +208,28 @@ export class StoreAgreement {
     if (this.problem !== undefined) this.#preparation.end();
     else if (this.#own === tag) this.#preparation.identified(now, others.size === 0);
     this.isAgreed = this.#isSettled && this.problem === undefined && (this.#own === tag || hasWaited);
+    this.#offer(this.#own, tag, user);
+    if (this.isAgreed || this.problem !== undefined) this.#endWaiting(this.problem);
+    else if (!hasWaited) this.#timer.ringBy(wantedAt + WAIT_MS);
+  }
+
+  /** Finds out whether this node has the database with the chosen tag. @param user a host that uses that database */
+  #compare(now: number, tag: string, isSameId: boolean, user: string | undefined): void {
+    if (!isSameId) this.#attempt(now, PROVE_EVERY_MS, () => this.#context.proofs.sign());
+    else if (user !== undefined)
+      this.#attempt(now, this.#isCopy ? PROVE_EVERY_MS : RETRY_MS, () => this.#prove(user, tag));
+  }
+
+  /** Tells the other hosts which database this node has. */
+  #offer(own: string, tag: string, user: string | undefined): void {
+    const { node } = this.#context.services;
     // Do not gossip the name (tag) of this node's database while it may still change, because each change costs a
     // message to every member. It may change while a joining node knows no other host, and while the node proves that
     // it has their database.
-    const isUnaware = user === undefined && services.node.member(self.id)?.status === "joining";
-    const mayChangeTag = !this.isAgreed && (isUnaware || (this.#own !== tag && this.#lastAttempt === "running"));
+    const isUnaware = user === undefined && node.member(node.self.id)?.status === "joining";
+    const mayChangeTag = !this.isAgreed && (isUnaware || (own !== tag && this.#lastAttempt === "running"));
     if (this.problem !== undefined) this.#advertise(this.#isSettled ? { kind: "refused", tag } : { kind: "differs" });
-    else if (!mayChangeTag)
-      this.#advertise({ kind: this.#isSettled && this.#own === tag ? "used" : "offered", tag: this.#own });
-    if (this.isAgreed || this.problem !== undefined) this.#endWaiting(this.problem);
-    else if (!hasWaited) this.#timer.ringBy(wantedAt + WAIT_MS);
+    else if (!mayChangeTag) this.#advertise({ kind: this.#isSettled && own === tag ? "used" : "offered", tag: own });
   }
 
   #choose(ownTag: Tag, others: readonly Offer[]): { readonly tag: Tag; readonly isSettled: boolean } {
