@@ -11,19 +11,15 @@ export default {
     "@rollcall/.+",
     "@exodus/bytes",
     "msgpackr",
-    // Tests start these as programs, or run examples of the documentation that import them.
-    "@grpc/proto-loader",
-    "lib0",
+    // Tests start it as a program.
     "mocha",
-    "qified",
-    "undici",
-    "y-protocols",
     // Optional peers.
     "@aws-sdk/.+",
     "@nestjs/platform-socket.io",
     "@nestjs/websockets",
     ...namesIn(".", "dependencies"),
     ...namesIn("docs", "devDependencies"),
+    ...namesIn("integration", "devDependencies"),
   ],
   // These are complete only in the projects that tests make of them.
   ignore: [

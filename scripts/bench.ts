@@ -1,7 +1,7 @@
 /** `npm run bench -- <name> [options]` runs `integration/bench/<name>.ts`. */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { runSteps } from "./lib/steps.ts";
+import { BUILD, INSTALL_LIBRARIES, runSteps } from "./lib/steps.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const FOLDER = "integration/bench";
@@ -16,7 +16,8 @@ if (name === undefined) {
   process.exitCode = 2;
 } else {
   const results = await runSteps([
-    { name: "build", command: ["npm", "run", "--silent", "build"], essential: true },
+    BUILD,
+    INSTALL_LIBRARIES,
     { name, command: ["node", `${FOLDER}/${name}.ts`, ...options] },
   ]);
   process.exitCode = results.at(-1)?.outcome === "passed" ? 0 : 1;

@@ -8,13 +8,13 @@ const forNest = files.filter((file) => file.includes("nestjs"));
 const others = files.filter((file) => !forNest.includes(file));
 const reports = [
   // Node.js runs the examples as they are.
-  checkExamples(REPOSITORY, others, join(REPOSITORY, ".cache/examples"), { erasableSyntaxOnly: true }),
+  checkExamples(REPOSITORY, others, join(REPOSITORY, "integration/.cache/examples"), { erasableSyntaxOnly: true }),
   // Most projects have only `strict`, and the compiler then infers other types from optional fields.
-  checkExamples(REPOSITORY, others, join(REPOSITORY, ".cache/examples"), {
+  checkExamples(REPOSITORY, others, join(REPOSITORY, "integration/.cache/examples"), {
     exactOptionalPropertyTypes: false,
     noUncheckedIndexedAccess: false,
   }),
-  checkExamples(REPOSITORY, forNest, join(REPOSITORY, ".cache/examples-nestjs"), {
+  checkExamples(REPOSITORY, forNest, join(REPOSITORY, "integration/.cache/examples-nestjs"), {
     emitDecoratorMetadata: true,
     experimentalDecorators: true,
     isolatedModules: true,

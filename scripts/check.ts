@@ -1,6 +1,6 @@
 /** `npm run check`: builds, and runs the static checks. */
 import { LOCAL_CHECKS, ONLINE_CHECKS } from "./lib/checks.ts";
-import { allPassed, BUILD, runSteps, type Step, summary } from "./lib/steps.ts";
+import { allPassed, BUILD, INSTALL_LIBRARIES, runSteps, type Step, summary } from "./lib/steps.ts";
 
 const namesOf = (steps: readonly Step[]) => steps.map(({ name }) => name);
 const HELP = `npm run check -- [name …]
@@ -17,7 +17,7 @@ if (names.includes("--help")) {
   console.error(`There is no check "${unknown}".\n\n${HELP}`);
   process.exitCode = 2;
 } else {
-  const results = await runSteps([BUILD, ...(names.length === 0 ? LOCAL_CHECKS : named)]);
+  const results = await runSteps([BUILD, INSTALL_LIBRARIES, ...(names.length === 0 ? LOCAL_CHECKS : named)]);
   console.log(summary(results));
   process.exitCode = allPassed(results) ? 0 : 1;
 }

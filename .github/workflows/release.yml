@@ -36,6 +36,7 @@ jobs:
           package-manager-cache: false
       - run: npm ci --ignore-scripts
       - run: npm ci --ignore-scripts --prefix docs
+      - run: npm ci --ignore-scripts --prefix integration
       - run: npm ci --ignore-scripts --prefix integration/toolchains
       - run: node scripts/check-supply-chain.ts
         env:

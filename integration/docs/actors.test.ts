@@ -8,7 +8,7 @@ import { temporaryFolder } from "../harness/cleanup.ts";
 // Runs the programs of the pages with four changes: any free port, no wait for a second node, a new database, and a
 // shutdown at the end.
 const START = 'const system = await ClusterSystem.start("shop");';
-const folder = join(REPOSITORY, ".cache/guide");
+const folder = join(REPOSITORY, "integration/.cache/guide");
 const data = temporaryFolder("guide", afterAll);
 
 /** The programs on a page, each as the path of a module. */

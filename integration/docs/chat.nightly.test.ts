@@ -14,8 +14,8 @@ const chromium = await findServer("chromium", findChromium);
 
 /** Saves each block of the page under the name in its first line. @returns the folder */
 function saveFiles(): string {
-  mkdirSync(join(REPOSITORY, ".cache/guide"), { recursive: true });
-  const folder = mkdtempSync(join(REPOSITORY, ".cache/guide/chat-"));
+  mkdirSync(join(REPOSITORY, "integration/.cache/guide"), { recursive: true });
+  const folder = mkdtempSync(join(REPOSITORY, "integration/.cache/guide/chat-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   mkdirSync(join(folder, "public"));
   const guide = readFileSync(join(REPOSITORY, "examples/chat/README.md"), "utf8");

@@ -37,7 +37,7 @@ function run(port: number, examples: readonly string[], env: NodeJS.ProcessEnv =
     .replace("gracefulShutdown(system)", "gracefulShutdown(system, { drainMs: 0 })");
   for (const text of [`port = ${port}`, "drainMs"]) expect(code).toContain(text);
   expect(code).not.toMatch(/"auto"|10\.0\.0\./);
-  const folder = join(REPOSITORY, ".cache/guide");
+  const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
   const file = join(folder, `from-swift-${port}.mts`);
   writeFileSync(file, code);

@@ -26,7 +26,7 @@ async function start(more = ""): Promise<{ program: NodeProcess; http: number }>
     .replace("await managementServer", "const system = await starting;\n$&")
     .concat(`\n${more}\nserver.on("listening", () => console.log("listens"));`);
   for (const text of [port, http, "drainMs", "port: 0"]) expect(code).toContain(String(text));
-  const folder = join(REPOSITORY, ".cache/guide");
+  const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
   const file = join(folder, "leaving.mts");
   writeFileSync(file, code);

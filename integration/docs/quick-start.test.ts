@@ -14,7 +14,7 @@ const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
 function savedProgram(text: string, name: string, ports: readonly number[]): string {
   const [example] = examplesIn(text);
   if (example === undefined) throw new Error(`The page has no program ${name}.`);
-  const folder = join(REPOSITORY, ".cache/guide");
+  const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
   const file = join(folder, name);
   writeFileSync(file, withPorts(example.code, ports));

@@ -11,7 +11,7 @@ import { startProgram } from "../harness/processes/start-program.ts";
 
 const page = readFileSync(join(REPOSITORY, "README.md"), "utf8");
 const exampleWith = (marker: string) => examplesIn(page).find(({ code }) => code.includes(marker))?.code ?? "";
-const folder = join(REPOSITORY, ".cache/guide");
+const folder = join(REPOSITORY, "integration/.cache/guide");
 mkdirSync(folder, { recursive: true });
 
 it("the cart of the README keeps its items through kill -9, and prints what the README shows", async () => {

@@ -10,7 +10,7 @@ const tests = pages
   .filter(({ code }) => code.includes('from "node:test"'));
 if (tests.length < 6) throw new Error("The pages have fewer than six tests.");
 
-const folder = join(REPOSITORY, ".cache/guide");
+const folder = join(REPOSITORY, "integration/.cache/guide");
 mkdirSync(folder, { recursive: true });
 for (const [index, { code }] of tests.entries()) {
   const file = join(folder, `testing-your-cluster-${index}.ts`);

@@ -11,7 +11,7 @@ it("in the chat of the page on topics, all processes see what one user types, ev
   const { code } = examplesIn(page).find((example) => example.code.includes("createInterface")) ?? { code: "" };
   expect(code.trim().split("\n").length).toBeLessThanOrEqual(25);
   const ports = [await freePort(), await freePort(), await freePort()];
-  const folder = join(REPOSITORY, ".cache/guide");
+  const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
   const file = join(folder, "chat.mts");
   writeFileSync(

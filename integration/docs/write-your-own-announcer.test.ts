@@ -15,7 +15,7 @@ const examples = examplesIn(readFileSync(join(REPOSITORY, "docs/discovery/write-
 async function factory(name: string, edit: (code: string) => string) {
   const example = examples.find(({ code }) => code.includes(`export function ${name}`));
   if (example === undefined) throw new Error(`The page has no ${name}.`);
-  const folder = join(REPOSITORY, ".cache/guide");
+  const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, `${name}.ts`), edit(example.code));
   return await import(join(folder, `${name}.ts`));

@@ -10,7 +10,7 @@ const plugin = examples.find(({ code }) => code.includes("export function fileDi
 const suite = examples.find(({ code }) => code.includes("discoveryConformance("))?.code;
 if (plugin === undefined || suite === undefined) throw new Error("The page has no plugin or no conformance suite.");
 
-const folder = join(REPOSITORY, ".cache/guide");
+const folder = join(REPOSITORY, "integration/.cache/guide");
 mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, "file-discovery.ts"), plugin);
 writeFileSync(

@@ -9,7 +9,7 @@ const store = examples.find(({ code }) => code.includes("export function fileSto
 const suite = examples.find(({ code }) => code.includes("storeConformance("))?.code;
 if (store === undefined || suite === undefined) throw new Error("The page has no store or no conformance suite.");
 
-const folder = join(REPOSITORY, ".cache/guide");
+const folder = join(REPOSITORY, "integration/.cache/guide");
 mkdirSync(folder, { recursive: true });
 writeFileSync(join(folder, "file-store.ts"), store);
 writeFileSync(join(folder, "file-store.suite.ts"), `import { fileStore } from "./file-store.ts";\n${suite}`);

@@ -45,7 +45,7 @@ describe("the example check", () => {
   function check(files: Readonly<Record<string, string>>) {
     using fixture = new Fixture(files);
     mkdirSync(join(REPOSITORY, ".cache"), { recursive: true });
-    const workFolder = mkdtempSync(join(REPOSITORY, ".cache/examples-test-"));
+    const workFolder = mkdtempSync(join(REPOSITORY, "integration/.cache/examples-test-"));
     try {
       return checkExamples(fixture.root, markdownFiles(fixture.root), workFolder);
     } finally {

@@ -1,7 +1,7 @@
 /** The checks that each change has to pass. */
 import { LOCAL_CHECKS, ONLINE_CHECKS } from "../lib/checks.ts";
 import { testStep } from "../lib/chosen-tests.ts";
-import { runSteps, type Step, type StepResult } from "../lib/steps.ts";
+import { INSTALL_LIBRARIES, runSteps, type Step, type StepResult } from "../lib/steps.ts";
 import { SERVERS_STEP } from "../lib/unsteady.ts";
 import { OTHER_PROJECTS } from "../lib/workspace.ts";
 import { benchmark, npmRun, simulation, slowTests } from "./commands.ts";
@@ -42,7 +42,7 @@ export async function runGate(only: string | undefined): Promise<StepResult[]> {
 
   const fetching = run("servers", [FETCH]);
   const first = [
-    ...(await run("tests", [QUICK_TESTS, testStep("processes")])),
+    ...(await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")])),
     // Only now, so that the tests so far have shown that they need none of them.
     ...(await run("checks", INSTALLS)),
   ];

@@ -1,9 +1,10 @@
-/** Builds before vitest runs tests that load the built packages, unless a script with steps has built them. */
+/** Builds and installs before vitest runs tests of `integration/`, unless a script with steps has done that. */
 import { execSync } from "node:child_process";
-import { STEP_VARIABLE } from "./steps.ts";
+import { BUILD, INSTALL_LIBRARIES, STEP_VARIABLE } from "./steps.ts";
 import { REPOSITORY } from "./workspace.ts";
 
 export function setup(): void {
-  if (process.env[STEP_VARIABLE] === undefined)
-    execSync("npm run --silent build", { cwd: REPOSITORY, stdio: "inherit" });
+  if (process.env[STEP_VARIABLE] !== undefined) return;
+  for (const { command } of [BUILD, INSTALL_LIBRARIES])
+    execSync(command.join(" "), { cwd: REPOSITORY, stdio: "inherit" });
 }

@@ -1,6 +1,6 @@
 import type { Step } from "./steps.ts";
 
-/** The static checks that need nothing but `npm ci` and the build. */
+/** The static checks that need nothing but the build and the libraries of `integration/`. */
 export const LOCAL_CHECKS: readonly Step[] = [
   { name: "lint", command: ["npm", "run", "--silent", "lint"] },
   { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] },

@@ -19,6 +19,13 @@ export interface Step {
 /** Builds all packages. Later steps do not run if it fails. */
 export const BUILD: Step = { name: "build", command: ["npm", "run", "--silent", "build"], essential: true };
 
+/** Installs the libraries that only `integration/` and the examples of the manual use, unless they are there. */
+export const INSTALL_LIBRARIES: Step = {
+  name: "libraries",
+  command: ["npm", "install", "--no-save", "--prefer-offline", "--prefix", "integration"],
+  essential: true,
+};
+
 export interface StepResult {
   readonly name: string;
   readonly outcome: "passed" | "failed" | "not run";

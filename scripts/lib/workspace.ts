@@ -62,7 +62,7 @@ export function entryPoints({ manifest }: WorkspacePackage): [specifier: string,
 }
 
 /** The folders with a lock file of their own, which `npm ci` in the root does not install. */
-export const OTHER_PROJECTS = ["docs", "integration/toolchains"] as const;
+export const OTHER_PROJECTS = ["docs", "integration", "integration/toolchains"] as const;
 
 /** Files of a tree that match a pattern, relative and sorted, without installed and generated ones. */
 export function filesOf(root: string, pattern: string): string[] {

@@ -14,7 +14,7 @@ export function sentinelRow(program: Redis, library: keyof typeof MARKERS): Serv
   const examples = examplesIn(readFileSync(`${REPOSITORY}/adapters/redis/README.md`, "utf8"));
   const code =
     examples.find(({ code }) => code.includes(MARKERS[library]))?.code.replace("orders-cluster", "orders") ?? "";
-  const folder = `${REPOSITORY}/.cache/guide`;
+  const folder = `${REPOSITORY}/integration/.cache/guide`;
   mkdirSync(folder, { recursive: true });
   return {
     name: `Sentinel with ${library}`,

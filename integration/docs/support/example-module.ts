@@ -17,7 +17,7 @@ export function exampleModule(page: string, marker: string): string {
   if (example === undefined) throw new Error(`${page}.md has no example with ${marker}.`);
   // Other examples of the page can import one that begins with its name.
   const name = /^\/\/ ([\w.-]+\.ts)$/m.exec(example.code)?.[1] ?? `${index}.ts`;
-  const folder = join(REPOSITORY, ".cache/guide", page.replaceAll(/[./]+/g, "-"));
+  const folder = join(REPOSITORY, "integration/.cache/guide", page.replaceAll(/[./]+/g, "-"));
   mkdirSync(folder, { recursive: true });
   const file = join(folder, name);
   // Another process may import the module at this moment, and must not find half of it.

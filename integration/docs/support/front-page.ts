@@ -96,7 +96,7 @@ function runOf(command: string): Run | undefined {
 
 /** The folder is in the repository, so that the program finds the packages. */
 function folderWith(files: Readonly<Record<string, string>>): string {
-  const parent = join(REPOSITORY, ".cache/guide");
+  const parent = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(parent, { recursive: true });
   const folder = mkdtempSync(join(parent, "front-page-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

@@ -15,8 +15,8 @@ export function replaced(text: string, from: string | RegExp, to: string): strin
 
 /** Saves the files of the tutorial. @returns their folder */
 export function release(change = (_name: string, code: string) => code): string {
-  mkdirSync(join(REPOSITORY, ".cache/guide"), { recursive: true });
-  const folder = mkdtempSync(join(REPOSITORY, ".cache/guide/tutorial-"));
+  mkdirSync(join(REPOSITORY, "integration/.cache/guide"), { recursive: true });
+  const folder = mkdtempSync(join(REPOSITORY, "integration/.cache/guide/tutorial-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const { code } of examplesIn(TUTORIAL)) {
     const name = /^\/\/ (\S+)/.exec(code)?.[1] as string;

@@ -22,7 +22,7 @@ function saveProgram(adapter: string, options: object): string {
   const settings = `settings.node.host = "auto";
     settings.secret = process.env.ROLLCALL_SECRET;
     settings.discovery = ${adapter}Discovery(${JSON.stringify(options)});`;
-  const file = join(REPOSITORY, `.cache/guide/hello-${adapter}.mts`);
+  const file = join(REPOSITORY, `integration/.cache/guide/hello-${adapter}.mts`);
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(
     file,
