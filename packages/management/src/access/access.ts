@@ -1,6 +1,6 @@
+import { NO_TOKEN_IS_SET } from "../challenge.js";
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
-import { NO_TOKEN_IS_SET } from "./challenge.js";
 import { hasToken, TOKEN_HEADER, TOKEN_VARIABLE, type Token, tokenOf } from "./token.js";
 
 /** Also as an IPv6 address, which is what a server that listens on `::` sees. */
