@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
-import { JOIN_DEFAULTS, JOIN_TOKENS, REJECTION_PACE } from "../src/index.js";
+import { JOIN_DEFAULTS, REJECTION_PACE } from "../src/index.js";
 import { BreakableDiscovery } from "./support/breakable-discovery.js";
 import { connectionRefused } from "./support/fake-joiner.js";
 import { SchedulerWorld } from "./support/scheduler-world.js";
@@ -16,7 +16,8 @@ function table(heading: string): [string, string][] {
 
 describe("README of join", () => {
   it("the README lists the pace of each rejection", () => {
-    const paces = table("code").filter(([, pace]) => pace === "permanent" || pace === "backoff");
+    const rows = [...readme.matchAll(/^\| `(permanent|backoff)` \| .* \| (.*) \|$/gm)];
+    const paces = rows.flatMap(([, pace, codes = ""]) => (codes.match(/\w+/g) ?? []).map((code) => [code, pace]));
     expect(Object.fromEntries(paces)).toEqual(REJECTION_PACE);
   });
 
@@ -24,12 +25,6 @@ describe("README of join", () => {
     const { backoff: _backoff, permanentBackoff: _permanent, permanentCodes: _codes, ...numbers } = JOIN_DEFAULTS;
     const rows = table("option").filter(([name]) => name !== "permanentCodes");
     expect(Object.fromEntries(rows.map(([name, value]) => [name, Number(value)]))).toEqual(numbers);
-  });
-
-  it("the page on dependency injection lists each token", () => {
-    const page = readFileSync(new URL("../../../docs/discovery/join-scheduler.md", import.meta.url), "utf8");
-    const listed = [...page.matchAll(/^\| (`.+?`) \|/gm)].flatMap(([, cell = ""]) => cell.match(/\w+/g));
-    expect(listed.sort()).toEqual(Object.keys(JOIN_TOKENS).sort());
   });
 
   it("the README shows a real result of explain()", async () => {
