@@ -1,24 +1,21 @@
 /** Compiles the TypeScript blocks of every README and of the documentation. Needs the build. */
 import { join } from "node:path";
 import { checkExamples, markdownFiles } from "./lib/example-check.ts";
+import type { Example } from "./lib/examples.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const files = markdownFiles(REPOSITORY);
-const forNest = files.filter((file) => file.includes("nestjs"));
-const others = files.filter((file) => !forNest.includes(file));
+/** NestJS needs its own kind of decorators, and shares a page with other frameworks. */
+const usesNest = ({ code }: Example) => /from "@(rollcall\/)?nestjs/.test(code);
+const check = (only: (example: Example) => boolean, compilerOptions: Record<string, boolean>) =>
+  checkExamples(REPOSITORY, files, join(REPOSITORY, "integration/.cache/examples"), compilerOptions, { only });
+const isPlain = (example: Example) => !usesNest(example);
 const reports = [
   // Node.js runs the examples as they are.
-  checkExamples(REPOSITORY, others, join(REPOSITORY, "integration/.cache/examples"), { erasableSyntaxOnly: true }),
+  check(isPlain, { erasableSyntaxOnly: true }),
   // Most projects have only `strict`, and the compiler then infers other types from optional fields.
-  checkExamples(REPOSITORY, others, join(REPOSITORY, "integration/.cache/examples"), {
-    exactOptionalPropertyTypes: false,
-    noUncheckedIndexedAccess: false,
-  }),
-  checkExamples(REPOSITORY, forNest, join(REPOSITORY, "integration/.cache/examples-nestjs"), {
-    emitDecoratorMetadata: true,
-    experimentalDecorators: true,
-    isolatedModules: true,
-  }),
+  check(isPlain, { exactOptionalPropertyTypes: false, noUncheckedIndexedAccess: false }),
+  check(usesNest, { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true }),
 ];
 const problems = [...new Set(reports.flatMap((report) => report.problems))];
 for (const problem of problems) console.error(problem);

@@ -12,6 +12,12 @@ export interface ExampleReport {
   readonly problems: readonly Problem[];
 }
 
+export interface CheckOptions {
+  readonly tsc?: string;
+  /** Chooses the examples to compile. Default: all. */
+  readonly only?: (example: Example) => boolean;
+}
+
 /** The Markdown files of a tree, relative to it, without installed and generated ones. */
 export const markdownFiles = (root: string): string[] => filesOf(root, "**/*.md");
 
@@ -26,7 +32,7 @@ export function checkExamples(
   files: readonly string[],
   workFolder: string,
   compilerOptions: Readonly<Record<string, boolean>> = {},
-  tsc = COMPILERS[7],
+  { tsc = COMPILERS[7], only = () => true }: CheckOptions = {},
 ): ExampleReport {
   rmSync(workFolder, { recursive: true, force: true });
   mkdirSync(workFolder, { recursive: true });
@@ -34,7 +40,7 @@ export function checkExamples(
   for (const file of files) {
     const folder = file.replaceAll(/[^\w.-]/g, "-");
     mkdirSync(join(workFolder, folder), { recursive: true });
-    for (const example of examplesIn(readFileSync(join(root, file), "utf8"))) {
+    for (const example of examplesIn(readFileSync(join(root, file), "utf8")).filter(only)) {
       // Other examples of the page can import one that begins with its name.
       const own = `${folder}/${/^\/\/ ([\w.-]+\.ts)$/m.exec(example.code)?.[1] ?? `${example.line}.ts`}`;
       const name = written.has(own) ? `${folder}/${example.line}.ts` : own;

@@ -37,7 +37,9 @@ export class ReleasedExamples {
     const pages = [...this.#texts.keys()].filter(isPage);
     return [false, true].flatMap((isNest) => {
       const files = pages.filter((file) => file.includes("nestjs") === isNest);
-      const { examples, problems } = checkExamples(root, files, join(root, "work"), isNest ? NEST_OPTIONS : {}, tsc);
+      const { examples, problems } = checkExamples(root, files, join(root, "work"), isNest ? NEST_OPTIONS : {}, {
+        tsc,
+      });
       if (examples === 0) throw new Error(`${this.#folder} has no examples.`);
       return problems;
     });
