@@ -31,8 +31,7 @@ function programsOf(page: string): string[] {
 }
 
 describe.each([
-  ["actors/basics", [["2"], ["2"]], [["Welcome, you"]]],
-  ["actors/basics", []],
+  ["actors/basics", [["2"], ["2"]], [["Welcome, you"]], []],
   ["actors/pools", [["750"]], [["Hello, you"]]],
   ["discovery/without-a-backend", [["lobby opens here"], ["Hello"]]],
 ])("the programs on the page %s", (page, ...expected) => {

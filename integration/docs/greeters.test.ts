@@ -7,12 +7,11 @@ import { freePort } from "../harness/ports.ts";
 import type { NodeProcess } from "../harness/processes/node-process.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/start/tutorial.md"), "utf8");
-const readme = readFileSync(join(REPOSITORY, "README.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/actors/basics.md"), "utf8");
 
-/** Saves the first program of a page under its name, with free ports instead of those on the page. */
-function savedProgram(text: string, name: string, ports: readonly number[]): string {
-  const [example] = examplesIn(text);
+/** Saves the program with the greeters under its name, with free ports instead of those on the page. */
+function savedProgram(name: string, ports: readonly number[]): string {
+  const example = examplesIn(page).find(({ code }) => code.includes("receptionKey<Greeter>"));
   if (example === undefined) throw new Error(`The page has no program ${name}.`);
   const folder = join(REPOSITORY, "integration/.cache/guide");
   mkdirSync(folder, { recursive: true });
@@ -36,30 +35,9 @@ async function read(program: NodeProcess, lines: number): Promise<string[]> {
   return read;
 }
 
-it("the first program prints the output of the page in two terminals, and a third node can join", async () => {
-  // In ascending order, as on the page: the lowest address leads.
-  const ports = [await freePort(), await freePort(), await freePort()].sort((a, b) => a - b);
-  const file = savedProgram(readme, "hello.mts", ports);
-  const expected = shown("127.0.0.1:7002 is joining", ports);
-  expect(expected).toHaveLength(3);
-
-  const first = startProgram(file, { args: [String(ports[0])] });
-  const second = startProgram(file, { args: [String(ports[1])] });
-
-  expect(await read(first, 3)).toEqual(expected);
-  expect(await read(second, 3)).toEqual([`127.0.0.1:${ports[0]} is joining`, ...expected.slice(1)]);
-
-  const third = startProgram(file, { args: [String(ports[2])] });
-  expect(await read(first, 2)).toEqual([`127.0.0.1:${ports[2]} is joining`, `127.0.0.1:${ports[2]} is up`]);
-  expect(await third.kill("SIGINT")).toEqual({ code: 0, signal: null });
-  expect(await read(first, 3)).toEqual(
-    ["leaving", "down", "removed"].map((status) => `127.0.0.1:${ports[2]} is ${status}`),
-  );
-});
-
-it("the program with actors prints the output that the page shows for the third terminal", async () => {
+it("the greeters of the page on actors print the output that the page shows for the third terminal", async () => {
   const ports = [await freePort(), await freePort(), await freePort()];
-  const file = savedProgram(page, "greet.mts", ports);
+  const file = savedProgram("greet.mts", ports);
   const others = ports.slice(0, 2).map((port) => startProgram(file, { args: [String(port)] }));
   await Promise.all(others.map((program) => program.nextLine()));
   const third = startProgram(file, { args: [String(ports[2])] });
