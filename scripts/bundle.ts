@@ -1,7 +1,10 @@
 /**
- * Bundles each package that every node loads, and each backend for a server, into few files, because loading a module
- * costs more than running it; see docs/decisions/0007-packages-that-every-node-loads-are-bundled.md. `tsc -b` writes the types. Also writes
- * the page of `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
+ * Bundles each package that every node loads, and each backend for a server, into few files. `tsc -b` writes the types.
+ * Also writes the page of `@rollcall/management`, and the thread of `@rollcall/sqlite`, into their code.
+ *
+ * Loading a module costs about half a millisecond and 100 kB. A node needs over a hundred source files, and each of
+ * these backends has 20 to 45. The bundles are not minified. Core is not copied into other bundles, so adapters and
+ * cluster share it. See docs/internals/build.md.
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

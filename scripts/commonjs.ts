@@ -1,6 +1,9 @@
 /**
  * Writes a CommonJS twin beside each built module that an entry point loads, and the types for `require`. Only loaders
- * that cannot `require` an ES module use the twins, such as Jest. See docs/decisions/0003-esm-only.md.
+ * that cannot `require` an ES module use the twins, such as Jest.
+ *
+ * Node.js itself loads the ES modules, also with `require()`, so that a process has one copy of each package. It could
+ * load a dual package twice. In exchange, no module may have a top-level `await`.
  */
 import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

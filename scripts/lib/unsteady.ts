@@ -1,4 +1,11 @@
-/** Which failed tests may run a second time in CI. See docs/decisions/0013-second-run-alone.md. */
+/**
+ * Which failed tests may run a second time in CI. The error decides, and not a list of files. If all errors say that a
+ * server did not start, in at most four files, those files run once more, alone. Their failed tests are reported as
+ * *unsteady*.
+ *
+ * A server that did not start says nothing about Rollcall. Any other occasional failure can be a race, such as two
+ * holders of one lease. A deadlock or a lost message looks like a slow machine, and rarely repeats alone.
+ */
 import type { Failure, TestRun } from "./results.ts";
 import { allPassed, type StepResult } from "./steps.ts";
 

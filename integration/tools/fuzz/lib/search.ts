@@ -1,3 +1,11 @@
+/**
+ * The search of the fuzzer. `istanbul-lib-instrument` counts the branches of a target. The search mutates inputs as
+ * bytes and as JSON, and keeps those that bring a counter to a new range. It does not see the operands of comparisons,
+ * so targets provide keywords.
+ *
+ * This search installs everywhere without a compiler, and can be repeated from its seed. The add-on of Jazzer.js 4.0
+ * needs glibc 2.38, and CI has 2.36. `jsfuzz` is not maintained. V8's coverage costs more than a decoder.
+ */
 import type { Counters } from "./counters.ts";
 import { mutate, type Random } from "./mutate.ts";
 import type { Target } from "./target.ts";

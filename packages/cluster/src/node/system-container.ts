@@ -1,3 +1,7 @@
+/**
+ * Every system is composed through tsyringe, so that tests and users replace each part in one way. That costs about 17
+ * ms and 3 MB for each process.
+ */
 // tsyringe throws an error if no Reflect polyfill has been loaded before it.
 import "reflect-metadata/lite";
 import { type DependencyContainer, type InjectionToken, instanceCachingFactory, container as root } from "tsyringe";

@@ -71,6 +71,10 @@ class ServerTraffic {
  *
  * It reads the diagnostics channels of Node.js. They also show servers that a framework hides, such as Fastify's second
  * one for `localhost`, and requests that Socket.IO keeps from other listeners.
+ *
+ * These channels are experimental, and none reports the sessions of HTTP/2, so a program has to name such servers. This
+ * class stops the listeners itself, because `server.close()` destroys connections whose response has ended but has not
+ * been read.
  */
 export class HttpTraffic {
   readonly #traffic = new WeakMap<AnyServer, ServerTraffic>();

@@ -67,7 +67,7 @@ const DIGEST_BYTES = 8;
 
 /**
  * Encodes a message as a JSON array that begins with the kind. JSON is used because its parser is already compiled
- * when a starting node reads its first messages; see docs/decisions/0008-messages-at-rest.md.
+ * when a starting node reads its first messages; see docs/internals/membership.md.
  */
 export function encodeGossip(message: ClusterMessage): Uint8Array {
   return Buffer.from(JSON.stringify([KINDS.indexOf(message.kind), ...toFields(message)]));

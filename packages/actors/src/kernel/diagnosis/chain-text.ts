@@ -8,7 +8,7 @@ export type Chain = readonly (readonly [id: string, title: string])[];
 const DEADLOCK = "These calls wait for each other:";
 const NESTED = "The timeout is that of the last call in this chain:";
 const OWN_TIMEOUT = "A call does not inherit the timeout of an outer call.";
-/** A shard that has paused for good lets in no call of a node that stays. Decision 0052 gives the reason. */
+/** A shard that has paused for good lets in no call of a node that stays. See docs/internals/sharding.md. */
 const CALL_BACK =
   "If the call back goes to a singleton or an entity whose node is leaving, it may wait for that actor's move, which waits for the first call. Then no timeout is long enough: pass the data as an argument instead of calling back.";
 /** A longer message gets no further calls, in characters. */

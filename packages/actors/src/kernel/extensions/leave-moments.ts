@@ -1,4 +1,7 @@
-/** The moments of a leave, by the node's clock. Decision 0052 gives the reasons, and `shutdown.md` prints the table. */
+/**
+ * The moments of a leave, by the node's clock. docs/internals/sharding.md says why a leave has one deadline, and
+ * docs/production/deploys.md prints the table.
+ */
 
 /** How long a node serves shards that it wants to give up and that cannot move, at most. In milliseconds. */
 const LONGEST_STAY_MS = 30_000;

@@ -1,4 +1,9 @@
-/** When work that no caller waits for is tried again: alarms, sends, compensations and workers. See decision 0046. */
+/**
+ * When work that no caller waits for is tried again: alarms, sends, compensations and workers.
+ *
+ * Programs have bugs more often than machines crash. Stored work outlives a process that it ends, so its backoff has to
+ * outlive that process too. So there is one backoff for errors, and a longer one for attempts that never ended.
+ */
 import type { Random } from "@rollcall/core";
 import { backoffMs } from "@rollcall/core/internal";
 

@@ -1,8 +1,9 @@
 import { wireTypeOf } from "../errors/error-registration.js";
 
 /**
- * The entries of `settings.actors.types` for the classes that programs most often try to send, as `arguments.md` shows
- * them. Each class is recognised by the mark that its library uses, because a bundler can change its name.
+ * The entries of `settings.actors.types` for the classes that programs most often try to send, as
+ * docs/actors/basics.md shows them. Each class is recognised by the mark that its library uses, because a bundler can
+ * change its name.
  */
 const COMMON_TYPES: readonly (readonly [isOf: (value: object) => boolean, entry: string])[] = [
   [

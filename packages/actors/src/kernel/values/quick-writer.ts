@@ -58,6 +58,10 @@ class Branch {
 /**
  * Encodes small, plain data of known shapes to the same bytes as a `ValueWriter`. msgpackr takes longer to start than
  * such a value needs.
+ *
+ * With msgpackr in place of this class and `QuickReader`, two processes on an idle machine make 34 to 41 % fewer calls
+ * a second, with 1,024 or 64 calls in flight, and a topic carries 28 % fewer messages. The values of that measurement
+ * were objects of five fields, and both builds took turns in one run.
  */
 export class QuickWriter {
   readonly #root = new Branch();

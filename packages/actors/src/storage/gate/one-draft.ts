@@ -14,6 +14,20 @@
  * 3. What a query has returned is never taken back. A query sees what all finished methods have written, and its
  *    response waits for their commit (`QueryRun`). A write that has failed is dropped with its instance
  *    (`StoredInstance`).
+ *
+ * These rules keep a method atomic when a task is added to its class. They also let a caller act on a read: if the read
+ * denies a failed write, the caller repeats that write. Simpler rules fail:
+ *
+ * - If the draft were hidden from tasks, a task that adds to the same value would overwrite the method's write.
+ * - If each read committed the draft, a timer that only reports a value would make methods commit early.
+ * - If queries read the last commit and never waited, they would fill cached fields with old values, and deny writes
+ *   that land later.
+ * - If a refused write were kept until the database takes it, the write would count twice when its caller repeats it.
+ * - Stopping only the code that has read an undone write needs to know which code that is. The asynchronous context
+ *   cannot tell, because queues and listeners mix contexts, and a value travels in fields. A loop would lose one of two
+ *   adjacent writes, and a poller would never tick again.
+ * - If each `flush()` of other work left the draft out, a method that flushes in a queue or a timer would lose
+ *   confirmed writes.
  */
 import { outputScope, Refusal, titleOf } from "../../kernel/index.js";
 import type { Contents } from "./contents.js";
