@@ -1,6 +1,6 @@
 /**
- * Follows the tutorial and `installing.md` with what a new user gets today: the newest Node.js, npm, TypeScript, types
- * and drivers. Nothing here is pinned, so a release of one of them can make this test fail.
+ * Follows the tutorial and docs/start/installing.md with what a new user gets today: the newest Node.js, npm, TypeScript,
+ * types and drivers. Nothing here is pinned, so a release of one of them can make this test fail.
  */
 import { mkdtempSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";

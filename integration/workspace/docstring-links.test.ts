@@ -6,7 +6,7 @@ import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 
 const read = (...path: string[]) => readFileSync(join(REPOSITORY, ...path), "utf8");
-const paragraphs = globSync("docs/!(adapters|api|decisions|packages)/*.md", { cwd: REPOSITORY }).flatMap((page) =>
+const paragraphs = globSync("docs/!(adapters|api|packages)/*.md", { cwd: REPOSITORY }).flatMap((page) =>
   read(page)
     .split("\n\n")
     .map((text) => ({ page, text })),

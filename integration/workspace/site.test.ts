@@ -9,10 +9,10 @@ const pagesOf = (...patterns: string[]) => globSync(patterns, { cwd: DOCS }).map
 
 it("the contents, and so the sidebar, list every page once", () => {
   const pages = pagesOf("*.md", "*/*.md")
-    .filter((page) => !/^(adapters\/|api\/|decisions\/|packages\/|index\.md|README\.md)/.test(page))
+    .filter((page) => !/^(adapters\/|api\/|packages\/|index\.md|README\.md)/.test(page))
     .map((page) => `/${page.replace(/\.md$/, "")}`);
   const listed = sidebar().flatMap(({ items }) => items.map(({ link }) => link));
-  expect(listed.sort()).toEqual([...pages, "/decisions/", "/reference/adapters/"].sort());
+  expect(listed.sort()).toEqual([...pages, "/reference/adapters/"].sort());
 });
 
 it.each(

@@ -121,7 +121,7 @@ export class Audit {
     if (first !== undefined) this.#world.violate(RULES.noFailure, `${failures.length} in all. ${first.message}`);
   }
 
-  /** Whether a room on a leaving node waits for a call back from a node that stays. Decision 0052 names this price. */
+  /** Whether a room on a leaving node waits for a call back from a node that stays. See docs/internals/sharding.md. */
   #callsBackToLeavingNode(call: Call): boolean {
     const [first, middle, last] = chainOf(call).map(({ key, type }) => type === "room" && this.#rooms.get(key));
     if (!first || !middle || last !== first) return false;

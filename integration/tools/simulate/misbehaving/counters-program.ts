@@ -129,7 +129,7 @@ export class CountersProgram implements MisbehavingProgram {
     record.callEndedAt = world.now;
     if (failure === undefined || node.leavesAt !== undefined || world.wasPausedSince(atMs)) return;
     const message = `the call of ${node.host} to ${key} failed: ${failure.message}`;
-    // In a leave, a key that hangs can hold up its shard: see decision 0052.
+    // In a leave, a key that hangs can hold up its shard: see docs/internals/sharding.md.
     const isHeldUp = isLeaveUnderWay && failure.code === "TIMED_OUT" && this.#hasHangingNeighbour(key);
     if (manner === "polite" && !isHeldUp) world.violate(RULES.polite, message);
     if (manner === "unreadable" && !(failure.code !== "TIMED_OUT" && /unreadable\.\d|money/.test(failure.message))) {

@@ -101,5 +101,5 @@ const FAULTS: readonly Mutant[] = [
   },
 ];
 
-/** A fault for each rule of tenure; see decision 0032. */
+/** A fault for each rule of tenure; see docs/internals/storage.md. */
 export const TENURE_MUTANTS: readonly Mutant[] = FAULTS.map((mutant) => ({ ...mutant, stored: true }));

@@ -52,7 +52,7 @@ describe("a cluster at rest", () => {
     await world.join(others, first as ClusterSystem);
     const systems = [first as ClusterSystem, ...others];
     await world.united(systems);
-    // While a node lacks many connections, it also probes its neighbours on a ring (decision 0049).
+    // While a node lacks many connections, it also probes its neighbours on a ring (docs/internals/membership.md).
     const allPairs = (count * (count - 1)) / 2;
     while (pairs(systems) < allPairs && world.clock.now() < 300_000) await world.clock.advance(5_000);
     expect(pairs(systems)).toBe(allPairs);
