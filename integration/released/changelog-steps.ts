@@ -21,5 +21,10 @@ export const STEPS: readonly Step[] = [
     replace: /^ *(settings\.)?actors\.(copy|detach)LocalCalls = .*\n/gm,
     by: "",
   },
+  {
+    words: "import `optionRule`, `readOptions` and `OptionRules` from `@rollcall/core/adapter`",
+    replace: /import \{(.*), optionRule, readOptions(.*)\} from "@rollcall\/core";/g,
+    by: 'import {$1$2} from "@rollcall/core"; import { optionRule, readOptions } from "@rollcall/core/adapter";',
+  },
   { words: "rename `warnOfUnusedParts` to `checkUnusedParts`", replace: /warnOfUnusedParts/g, by: "checkUnusedParts" },
 ];
