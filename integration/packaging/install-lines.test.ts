@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -85,49 +86,48 @@ describe.concurrent.each(MANAGERS)("after npm run registry, $name", (manager) =>
       // As docs/start/installing.md says: with Plug'n'Play, the `.mts` file does not start.
       if (manager.name === "yarn-4") await terminal.type("yarn config set nodeLinker node-modules");
       const [names = []] = argumentsOf("npm install", README);
-      expect(names).toEqual(["@rollcall/cluster", "@rollcall/static"]);
-      await terminal.type(`${add} ${names.join(" ").replace("static", adapter)}`);
+      expect(names).toEqual(["@rollcall/cluster", "@rollcall/consul"]);
+      await terminal.type(`${add} ${names.join(" ").replace("consul", adapter)}`);
       const lockFile = readdirSync(terminal.folder).find((file) => file.includes("lock")) ?? "";
       const locked = readFileSync(join(terminal.folder, lockFile), "utf8");
       const adapters = PACKED.filter(({ isAdapter, manifest }) => isAdapter && locked.includes(manifest.name));
       expect(adapters.map(({ shortName }) => shortName)).toEqual([adapter]);
 
       await using server = adapter === "consul" ? await ConsulServer.start(consul!) : undefined;
-      const { commands, printed } = firstTranscript();
-      // The tests of two package managers run at the same time, so they cannot share the README's ports.
-      const ports: Record<string, string> = { 7001: String(await freePort()), 7002: String(await freePort()) };
-      const withPorts = (text: string) => text.replaceAll(/\b700[12]\b/g, (port) => ports[port] ?? port);
-      terminal.write(commands[0]?.[0] ?? "", withPorts(firstProgram(adapter)));
-      const env = { ...terminal.env, ...(server && { CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` }) };
+      const ports = [await freePort(), await freePort()];
+      terminal.write("main.mts", firstProgram(adapter, ports));
+      const env = {
+        ...terminal.env,
+        ROLLCALL_SECRET: randomBytes(32).toString("base64"),
+        ...(server && { CONSUL_HTTP_ADDR: `127.0.0.1:${server.port}` }),
+      };
       const options = { cwd: terminal.folder, baseEnv: env, isGroup: true, onEnd: test.onTestFinished };
-      const children = commands.map(
-        (typed) => new Child(["sh", "-c", `${node} ${withPorts(typed.join(" "))}`], options),
-      );
-      const lines = () => children.flatMap((child) => child.lines.map(withoutNumbers));
-      await test.expect.poll(lines, { timeout: 60_000 }).toEqual(expect.arrayContaining(printed));
+      const children = ports.map((port) => new Child(["sh", "-c", `${node} main.mts ${port}`], options));
+      const greetings = () => children.flatMap(({ lines }) => lines.filter((line) => line.startsWith("Hello")));
+      await test.expect
+        .poll(() => withoutPids(greetings()), { timeout: 60_000 })
+        .toEqual(withoutPids(firstTranscript()));
+      test.expect(new Set(greetings()).size).toBe(2);
     },
   );
 });
 
-/** The README's first program. For Consul, it gets the one line that the README shows. */
-function firstProgram(adapter: string): string {
-  const code = examplesIn(README)[0]?.code ?? "";
-  if (adapter === "static") return code;
-  const [line = "the README has no such line"] = /^settings\.discovery = consulDiscovery.*/m.exec(README) ?? [];
-  return code.replace(/settings\.discovery = .*/, () => line).replaceAll("static", adapter);
+/** The README's first program on loopback. With a static list, each process takes its port from its argument. */
+function firstProgram(adapter: string, ports: readonly number[]): string {
+  const code = (examplesIn(README)[0]?.code ?? "").replace('"auto"', '"127.0.0.1"');
+  if (adapter === "consul") return code;
+  return code
+    .replace('{ service: "orders-cluster" }', JSON.stringify(ports.map((port) => `127.0.0.1:${port}`)))
+    .replace("port = 0", "port = Number(process.argv[2])")
+    .replaceAll("consul", adapter);
 }
 
-/** The README's first `text` block: the arguments of two `$ node` commands, and the lines that it shows. */
-function firstTranscript(): { commands: string[][]; printed: string[] } {
-  const lines = (/^```text\n([\s\S]*?)^```/m.exec(README)?.[1] ?? "").split("\n").filter((line) => line !== "");
-  const typed = lines
-    .flatMap((line) => /^\$ node ([^#&]+)/.exec(line)?.[1]?.trim() ?? [])
-    .map((line) => line.split(" "));
-  const [first = ["hello.mts"], second = first] = typed;
-  return { commands: [first, second], printed: lines.filter((line) => !line.startsWith("$")).map(withoutNumbers) };
+/** What the README's first `text` block shows besides its commands. */
+function firstTranscript(): string[] {
+  const lines = (/^```text\n([\s\S]*?)^```/m.exec(README)?.[1] ?? "").split("\n");
+  return lines.filter((line) => line !== "" && !line.startsWith("$"));
 }
 
-/** Addresses, ports and process ids differ between runs. */
-function withoutNumbers(text: string): string {
-  return text.replaceAll(/\d+(\.\d+){3}|\d{3,}/g, "#");
+function withoutPids(lines: readonly string[]): string[] {
+  return lines.map((line) => line.replace(/\d+$/, "#"));
 }

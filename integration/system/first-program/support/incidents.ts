@@ -16,17 +16,17 @@ const FAULT_MS = 20_000;
 /** `RestartSec` of the unit in the documentation, in milliseconds. */
 const RESTART_MS = 1_000;
 
-/** Saves the first program of the README with an address, a secret and an adapter. */
+/** Saves the first program of the README with another adapter. */
 function saveProgram(adapter: string, options: object): string {
   const { code = "" } = examplesIn(readFileSync(join(REPOSITORY, "README.md"), "utf8"))[0] ?? {};
-  const settings = `settings.node.host = "auto";
-    settings.secret = process.env.ROLLCALL_SECRET;
-    settings.discovery = ${adapter}Discovery(${JSON.stringify(options)});`;
+  const discovery = `settings.discovery = ${adapter}Discovery(${JSON.stringify(options)});`;
   const file = join(REPOSITORY, `integration/.cache/guide/hello-${adapter}.mts`);
   mkdirSync(dirname(file), { recursive: true });
+  // A registry that the node does not announce to has to know the port.
+  const program = code.replace(/settings\.node\.port = .*/, "").replaceAll("consul", adapter);
   writeFileSync(
     file,
-    code.replaceAll("static", adapter).replace(/settings\.discovery = .*/, () => settings),
+    program.replace(/settings\.discovery = .*/, () => discovery),
   );
   return file;
 }
