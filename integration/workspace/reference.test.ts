@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { defaultSettings } from "@rollcall/cluster";
+import { defaultSettings } from "@rollcall/cluster/internal";
 import { beforeAll, describe, expect, it } from "vitest";
 import { AWS_DEFAULTS } from "../../adapters/aws/src/options.ts";
 import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "../../adapters/consul/src/options.ts";

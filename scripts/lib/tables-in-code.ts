@@ -1,12 +1,16 @@
 /** What pages repeat from the code. Node.js cannot load the sources directly, so `generated-tables.ts` bundles this file. */
-import { CLUSTER_ERROR_CODES, NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster";
-import { ACTOR_ERROR_CODES } from "@rollcall/cluster/actors";
-import { CAPABILITIES, LEASE_CAPABILITIES, STORE_CAPABILITIES } from "@rollcall/conformance";
+import { NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster/internal";
 import { DISCOVERY_ERROR_CODES } from "@rollcall/core";
-import { JOIN_ERROR_CODES, JOIN_SITUATIONS } from "@rollcall/join";
-import { MANAGEMENT_ERROR_CODES } from "@rollcall/management";
-import { SWIM_ERROR_CODES } from "@rollcall/swim";
+import { CLUSTER_ERROR_CODES } from "@rollcall/membership/internal";
+import { ACTOR_ERROR_CODES } from "../../packages/actors/src/kernel/errors/actor-error.js";
+import { CAPABILITIES } from "../../packages/conformance/src/capability.js";
+import { LEASE_CAPABILITIES } from "../../packages/conformance/src/lease/context/harness.js";
+import { STORE_CAPABILITIES } from "../../packages/conformance/src/store/context/harness.js";
+import { JOIN_ERROR_CODES } from "../../packages/join/src/join-error.js";
+import { JOIN_SITUATIONS } from "../../packages/join/src/join-explanation.js";
+import { MANAGEMENT_ERROR_CODES } from "../../packages/management/src/management-error.js";
 import { METRICS } from "../../packages/management/src/metrics/registered-metrics.js";
+import { SWIM_ERROR_CODES } from "../../packages/swim/src/options/swim-error.js";
 
 /** The second column of each table of error codes, by heading. */
 export const errorCodes: Readonly<Record<string, Readonly<Record<string, string>>>> = {

@@ -45,7 +45,6 @@ const EVERYTHING = {
   found: true,
   singleton: 1,
   waited: 1,
-  order: 0,
   elsewhere: "ClusterError",
   stopped: ["stopped", "UNKNOWN_ACTOR"],
   down: true,

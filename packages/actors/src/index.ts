@@ -69,7 +69,6 @@ export {
 export { hasTask, startTask, stopTask, type TaskRun } from "./kernel/definition/tasks.js";
 export { errorType, type WireType, wireType } from "./kernel/definition/wire-types.js";
 export {
-  ACTOR_ERROR_CODES,
   ActorError,
   type ActorErrorCode,
   type ActorErrorDetails,

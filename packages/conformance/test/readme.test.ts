@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { TIMING_DEFAULTS } from "../src/index.js";
+import { TIMING_DEFAULTS } from "../src/harness.js";
 import { registryHarness } from "./support/registry-harness.js";
 
 const readme = await readFile(new URL("../README.md", import.meta.url), "utf8");

@@ -1,13 +1,8 @@
 import { describe, expect, it } from "vitest";
-import {
-  CAPABILITIES,
-  type ConformanceRunner,
-  discoveryConformance,
-  LEASE_CAPABILITIES,
-  leaseConformance,
-  STORE_CAPABILITIES,
-  storeConformance,
-} from "../src/index.js";
+import { CAPABILITIES } from "../src/capability.js";
+import { type ConformanceRunner, discoveryConformance, leaseConformance, storeConformance } from "../src/index.js";
+import { LEASE_CAPABILITIES } from "../src/lease/context/harness.js";
+import { STORE_CAPABILITIES } from "../src/store/context/harness.js";
 
 describe.for([
   ["discoveryConformance", discoveryConformance, CAPABILITIES],

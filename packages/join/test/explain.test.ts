@@ -1,7 +1,7 @@
 import { parseEndpoint } from "@rollcall/core/adapter";
 import { describe, expect, it } from "vitest";
 import { promisesSettled } from "../../testkit/src/promise-activity.js";
-import { JOIN_SITUATIONS } from "../src/index.js";
+import { JOIN_SITUATIONS } from "../src/join-explanation.js";
 import { A, B, C, D, SchedulerWorld } from "./support/scheduler-world.js";
 
 describe("explain() for endpoints", () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { PERMANENT_REJECTIONS, REJECTION_PACE } from "../src/index.js";
+import { REJECTION_PACE } from "../src/index.js";
+import { PERMANENT_REJECTIONS } from "../src/rejection-pace.js";
 import { A, SchedulerWorld } from "./support/scheduler-world.js";
 
 /** Milliseconds until an endpoint is tried again after a rejection with the code. */

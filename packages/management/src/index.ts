@@ -5,7 +5,7 @@
  */
 export type { Token } from "./access/token.js";
 export type { ReadyCheck } from "./health/readiness.js";
-export { MANAGEMENT_ERROR_CODES, type ManagementErrorCode } from "./management-error.js";
+export type { ManagementErrorCode } from "./management-error.js";
 export { type ClusterMetrics, clusterMetrics, type MetricsOptions } from "./metrics/index.js";
 export type { MetricsRegistry } from "./metrics/metrics-registry.js";
 export type * from "./reports.js";

@@ -6,6 +6,5 @@
 
 export type { ScheduleExplanation } from "@rollcall/cluster/internal";
 export type { ScheduledRun } from "./job-runner.js";
-export type { RunOutcome } from "./progress.js";
 export { type RunningSchedule, type Schedule, schedule } from "./schedule.js";
 export type { ScheduleOptions } from "./schedule-options.js";

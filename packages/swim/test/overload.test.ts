@@ -1,5 +1,6 @@
-import { SWIM_MESSAGE_KIND, SWIM_PRESETS, SWIM_STATUS, swimNoticeMs } from "@rollcall/swim";
+import { SWIM_MESSAGE_KIND, SWIM_PRESETS, SWIM_STATUS } from "@rollcall/swim";
 import { describe, expect, it } from "vitest";
+import { noticeMs as swimNoticeMs } from "../src/probing/roll-call.js";
 import { ack, Machine } from "./support/machine.js";
 
 const MEMBERS = Array.from({ length: 30 }, (_, index) => `m${index}`);

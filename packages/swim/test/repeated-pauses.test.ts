@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { swimNoticeMs } from "../src/index.js";
 import { SWIM_PRESETS } from "../src/options/presets.js";
+import { noticeMs as swimNoticeMs } from "../src/probing/roll-call.js";
 import { ack, Machine } from "./support/machine.js";
 
 const OPTIONS = SWIM_PRESETS.lan;

@@ -76,7 +76,6 @@ await attempt("singleton", () => [a, b, c].map((each) => each.singleton.host("nu
 const { host, id, port, system } = c.cluster.self;
 const node = new other.UniqueNode(system, host, port, id);
 await attempt("waited", async () => (await a.cluster.waitFor([node], "up", inTime)).length);
-await attempt("order", () => other.compareNodes(c.cluster.self, node));
 await attempt("elsewhere", () => a.cluster.join(new other.Node("another", host, port), { maxAttempts: 1 }));
 await attempt("stopped", async () => {
   const stopped = new Promise((resolve) => b.watchTermination(remote, ({ reason }) => resolve(reason)));

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
-import { defaultSettings } from "@rollcall/cluster";
 import { withOptions } from "@rollcall/cluster/actors";
+import { defaultSettings } from "@rollcall/cluster/internal";
 import { describe, expect, it } from "vitest";
 import { leaveWithin } from "../../../cluster/test/sides/leave-within.js";
 import * as moments from "../../src/kernel/extensions/leave-moments.js";

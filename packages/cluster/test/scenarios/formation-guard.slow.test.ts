@@ -1,10 +1,11 @@
-import { type ClusterSettings, type ClusterSystem, defaultSettings } from "@rollcall/cluster";
+import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { DiscoveryError, type InMemoryDiscovery, inMemoryDiscovery, type ServiceDiscovery } from "@rollcall/core";
 import { shuffled } from "@rollcall/core/adapter";
 import { seededRandom } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { forAllSeeds, forEachSeed } from "../../../membership/test/support/seeds.js";
 import { record, Simulation, seen } from "../../../testkit/test/support/simulation.js";
+import { defaultSettings } from "../../src/setting-rules.js";
 
 const NODES = 5;
 

@@ -1,5 +1,5 @@
-import { type ClusterSystem, NODE_SITUATIONS } from "@rollcall/cluster";
-import { actorsOf } from "@rollcall/cluster/internal";
+import type { ClusterSystem } from "@rollcall/cluster";
+import { actorsOf, NODE_SITUATIONS } from "@rollcall/cluster/internal";
 import { callSafely, describeThrown, withoutSecrets } from "@rollcall/core/internal";
 import { endSignalOf } from "../end-signal.js";
 import type { CheckReport, LiveReport, ReadyReport } from "../reports.js";

@@ -1,4 +1,5 @@
-import { type ClusterErrorCode, MEMBER_STATUSES, NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster";
+import type { ClusterErrorCode } from "@rollcall/cluster";
+import { MEMBER_STATUSES, NODE_SITUATIONS, REJECTION_CODES } from "@rollcall/cluster/internal";
 import { byLabel, counts, type MetricDefinition, single, stateSet } from "./definition.js";
 
 const REACHABILITIES = ["reachable", "unreachable"] as const;

@@ -1,4 +1,5 @@
-import { type ClusterSystem, MEMBER_STATUSES, Membership } from "@rollcall/cluster";
+import { type ClusterSystem, Membership } from "@rollcall/cluster";
+import { MEMBER_STATUSES } from "@rollcall/cluster/internal";
 import type { Invariant, Scene } from "./invariant.js";
 
 /** What nodes may see of each other. */
