@@ -86,7 +86,9 @@ describe("llms.txt", () => {
   it("of this repository links only to pages that it adds to the site", () => {
     using site = new Fixture({});
     writeLlmsText(REPOSITORY, site.root);
-    expect(linksIn(readFileSync(join(site.root, "llms.txt"), "utf8")).length).toBeGreaterThan(100);
+    expect(linksIn(readFileSync(join(site.root, "llms.txt"), "utf8")).length).toBeGreaterThan(
+      filesOf(REPOSITORY, "docs/*/*.md").length,
+    );
     expect(checkLinks(site.root, ["llms.txt", ...filesOf(site.root, "**/*.md")])).toEqual([]);
     expect(existsSync(join(site.root, "start/tutorial.md"))).toBe(true);
   });

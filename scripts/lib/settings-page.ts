@@ -54,8 +54,8 @@ defaults. Choose a [preset](../production/membership.md#presets) of the failure 
 const HOST_INTRODUCTION = `## Options of \`host\`
 
 To pass options to the method \`host\` of [entities](../actors/entities.md), [singletons](../actors/singletons.md) or
-[workers](../actors/workers.md), put them beside the class: \`{ actor: Cart, store: true }\`. The docstring of each option has further
-details, which your editor shows.`;
+[workers](../actors/workers.md), put them beside the class: \`{ actor: Cart, store: true }\`. Your editor shows further
+details of each option.`;
 
 const NAMES = "In all adapters, `url` is the address of the servers and `timeoutMs` the timeout for a response.";
 

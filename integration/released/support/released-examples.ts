@@ -75,7 +75,9 @@ export class ReleasedExamples {
 
   /** Writes the files for the current test. They are in the repository, where the compiler finds today's packages. */
   #write(): string {
-    const root = mkdtempSync(join(REPOSITORY, "integration/.cache/released-examples-"));
+    const cache = join(REPOSITORY, "integration/.cache");
+    mkdirSync(cache, { recursive: true });
+    const root = mkdtempSync(join(cache, "released-examples-"));
     onTestFinished(() => rmSync(root, { recursive: true, force: true }));
     for (const [file, text] of this.#texts) {
       mkdirSync(dirname(join(root, file)), { recursive: true });
