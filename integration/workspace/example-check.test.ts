@@ -44,7 +44,7 @@ describe("examplesIn", () => {
 describe("the example check", () => {
   function check(files: Readonly<Record<string, string>>) {
     using fixture = new Fixture(files);
-    mkdirSync(join(REPOSITORY, ".cache"), { recursive: true });
+    mkdirSync(join(REPOSITORY, "integration/.cache"), { recursive: true });
     const workFolder = mkdtempSync(join(REPOSITORY, "integration/.cache/examples-test-"));
     try {
       return checkExamples(fixture.root, markdownFiles(fixture.root), workFolder);

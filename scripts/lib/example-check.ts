@@ -64,8 +64,8 @@ export function checkExamples(
 
 const COMPILER_OPTIONS = {
   module: "nodenext",
-  target: "es2026",
-  lib: ["es2026", "esnext.disposable"],
+  target: "esnext",
+  lib: ["esnext"],
   types: ["node"],
   strict: true,
   exactOptionalPropertyTypes: true,
