@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { readLockFile } from "../../scripts/lib/install-scripts.ts";
 import { sharingVersion } from "../../scripts/lib/version-ranges.ts";
-import { filesOf, OTHER_PROJECTS, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
+import { entryPoints, filesOf, OTHER_PROJECTS, REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 const read = (file: string) => readFileSync(join(REPOSITORY, file), "utf8");
 
@@ -25,6 +25,15 @@ it("a package that imports the internals of another one shares its version", () 
     .filter(({ manifest }) => !group.includes(manifest.name))
     .flatMap(({ folder }) => filesOf(REPOSITORY, `${folder}/src/**/*.ts`));
   expect(outside.filter((file) => /"@rollcall\/[^"]+\/internal"/.test(read(file)))).toEqual([]);
+});
+
+it("each module of Rollcall that a source loads by a call is an entry point", () => {
+  const entries = workspacePackages().flatMap((pkg) => entryPoints(pkg).map(([specifier]) => specifier));
+  const loaded = filesOf(REPOSITORY, "{packages,adapters}/*/src/**/*.ts").flatMap((file) =>
+    Array.from(read(file).matchAll(/(?:import|\))\("(@rollcall\/[^"]+)"\)/g), ([, specifier = ""]) => specifier),
+  );
+  expect(loaded).not.toEqual([]);
+  expect(loaded.filter((specifier) => !entries.includes(specifier))).toEqual([]);
 });
 
 it("only the command installs a cluster of its own, and libraries use the cluster of the program", () => {
