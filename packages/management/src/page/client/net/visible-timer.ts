@@ -1,17 +1,16 @@
 /** A task may take at most this share of the time, because it costs the members something, too. */
 const SHARE = 0.2;
-/** A task that has waited for a silent member has cost little, and the reader needs the next result most then. */
-const LONGEST_PAUSE_MS = 5_000;
 
 /** Runs a task again and again, but only while the page is visible and not paused. */
 export class VisibleTimer {
-  readonly #task: () => Promise<void>;
+  readonly #task: () => Promise<boolean>;
   readonly #intervalMs: number;
   #timer: number | undefined;
   #isBusy = false;
   #isPaused = false;
 
-  constructor(task: () => Promise<void>, intervalMs: number) {
+  /** @param task resolves with whether it has cost the members anything */
+  constructor(task: () => Promise<boolean>, intervalMs: number) {
     this.#task = task;
     this.#intervalMs = intervalMs;
     document.addEventListener("visibilitychange", () => this.runNow());
@@ -39,12 +38,13 @@ export class VisibleTimer {
   async #run(): Promise<void> {
     this.#isBusy = true;
     const startedAt = performance.now();
+    let hasCost = true;
     try {
-      await this.#task();
+      hasCost = await this.#task();
     } finally {
-      const tookMs = performance.now() - startedAt;
+      const tookMs = hasCost ? performance.now() - startedAt : 0;
       this.#isBusy = false;
-      this.#runIn(Math.max(this.#intervalMs, Math.min(tookMs / SHARE, LONGEST_PAUSE_MS)));
+      this.#runIn(Math.max(this.#intervalMs, tookMs / SHARE));
     }
   }
 }
