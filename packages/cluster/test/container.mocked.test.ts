@@ -1,7 +1,7 @@
 import { createRequire } from "node:module";
 import { CLUSTER_TOKENS, type ClusterSettings, ClusterSystem, JOIN_TOKENS } from "@rollcall/cluster";
 import { inMemoryDiscovery, merge, type ServiceDiscovery } from "@rollcall/core";
-import { registerJoinDefaults } from "@rollcall/join/internal";
+import { registerJoinDefaults } from "@rollcall/join";
 import { SimulatedCluster, SimulatedRegistry } from "@rollcall/testkit";
 import { type DependencyContainer, container as global, type InjectionToken } from "tsyringe";
 import { describe, expect, it, vi } from "vitest";

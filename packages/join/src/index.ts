@@ -5,7 +5,7 @@
  */
 export { randomOrder } from "./candidate-policy.js";
 export type { CandidatePolicy, Joiner, JoinLogger, JoinOutcome, MembershipView } from "./collaborators.js";
-export { createJoinScheduler, JOIN_TOKENS } from "./composition.js";
+export { createJoinScheduler, JOIN_TOKENS, type JoinCollaborators, registerJoinDefaults } from "./composition.js";
 export { JOIN_DEFAULTS, type JoinDefaults, type JoinLimitOptions, type JoinLimits } from "./join-defaults.js";
 export { isJoinError, JoinError, type JoinErrorCode, type JoinErrorDetails } from "./join-error.js";
 export type {

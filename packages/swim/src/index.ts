@@ -23,8 +23,10 @@ export {
 export { readMessage as readSwimMessage } from "./messages/read-message.js";
 export type { SwimOptions, SwimOptionsInput } from "./options/options.js";
 export { SWIM_PRESETS } from "./options/presets.js";
+export { resolveOptions as resolveSwimOptions } from "./options/resolve-options.js";
 export { isSwimError, SwimError, type SwimErrorCode } from "./options/swim-error.js";
+export { noticeMs as swimNoticeMs } from "./probing/roll-call.js";
 export type { SwimCounters } from "./state/counters.js";
 export type { ReachabilityDirective, RedialDirective, SendDirective, SwimDirective } from "./state/directive.js";
 export type { ReachabilityReason } from "./state/member.js";
-export { type Evidence, Swim, type SwimContext } from "./swim.js";
+export { type Evidence, pauseMs as swimPauseMs, Swim, type SwimContext } from "./swim.js";

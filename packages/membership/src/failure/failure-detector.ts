@@ -8,8 +8,8 @@ import {
   type SwimExplanation,
   type SwimMessage,
   type SwimOptions,
+  swimPauseMs,
 } from "@rollcall/swim";
-import { swimPauseMs } from "@rollcall/swim/internal";
 import type { Reachability } from "../members/member.js";
 import { StartDelay, type StartDelayContext } from "./start-delay.js";
 

@@ -1,5 +1,5 @@
 import type { SwimOptions } from "@rollcall/swim";
-import { swimNoticeMs } from "@rollcall/swim/internal";
+import { swimNoticeMs } from "@rollcall/swim";
 
 /** The times by which the sides of a partition keep out of each other's way, in milliseconds. */
 export interface SideTimes {
