@@ -22,7 +22,8 @@ export const BUILD: Step = { name: "build", command: ["npm", "run", "--silent", 
 /** Installs the libraries that only `integration/` and the examples of the manual use, unless they are there. */
 export const INSTALL_LIBRARIES: Step = {
   name: "libraries",
-  command: ["npm", "install", "--no-save", "--prefer-offline", "--prefix", "integration"],
+  // Below `npm run --silent`, npm would not even say why it has failed.
+  command: ["npm", "install", "--no-save", "--prefer-offline", "--loglevel=error", "--prefix", "integration"],
   essential: true,
 };
 
