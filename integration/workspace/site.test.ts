@@ -12,7 +12,7 @@ it("the contents, and so the sidebar, list every page once", () => {
     .filter((page) => !/^(adapters\/|api\/|packages\/|index\.md|README\.md)/.test(page))
     .map((page) => `/${page.replace(/\.md$/, "")}`);
   const listed = sidebar().flatMap(({ items }) => items.map(({ link }) => link));
-  expect(listed.sort()).toEqual([...pages, "/reference/adapters/"].sort());
+  expect(listed.sort()).toEqual(pages.sort());
 });
 
 it.each(
