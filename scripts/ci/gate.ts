@@ -14,9 +14,12 @@ const FETCH: Step = {
   givesWay: true,
 };
 const QUICK_TESTS: Step = { name: "npm test", command: npmRun("test"), env: { ROLLCALL_SEEDS: "all" } };
-const INSTALLS = OTHER_PROJECTS.map(
-  (project): Step => ({ name: `install ${project}`, command: ["npm", "ci", "--prefer-offline", "--prefix", project] }),
-);
+const install = (project: string): Step => ({
+  name: `install ${project}`,
+  command: ["npm", "ci", "--prefer-offline", "--prefix", project],
+});
+/** The tests have installed `integration`, unless only the checks run. */
+const INSTALLS = OTHER_PROJECTS.map((project) => (project === "integration" ? INSTALL_LIBRARIES : install(project)));
 const CHECKS: readonly Step[] = [
   ...LOCAL_CHECKS,
   ...ONLINE_CHECKS,
@@ -42,7 +45,7 @@ export async function runGate(only: string | undefined): Promise<StepResult[]> {
 
   const fetching = run("servers", [FETCH]);
   const first = [
-    ...(await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")])),
+    ...(await run("tests", [QUICK_TESTS, install("integration"), testStep("processes")])),
     // Only now, so that the tests so far have shown that they need none of them.
     ...(await run("checks", INSTALLS)),
   ];
