@@ -7,7 +7,7 @@ import { Consumer } from "./consumer.ts";
 import { filesIn, PACKED, unpacked } from "./packed-packages.ts";
 
 /** The script of the demonstration's page runs in a browser, and the module with SQLite's thread is one string. */
-const WITHOUT_MAP = /^(packages\/demo\/dist\/rooms\/page\/|adapters\/sqlite\/dist\/thread\/text\.js$)/;
+const WITHOUT_MAP = /^(packages\/cli\/dist\/demo\/rooms\/page\/|adapters\/sqlite\/dist\/thread\/text\.js$)/;
 /** The build writes the management page into this module, so its source is not the file of the repository. */
 const GENERATED = "packages/management/src/page/text.ts";
 /** Words that the compilers keep. esbuild turns some regular expressions into `new RegExp`. */

@@ -115,7 +115,8 @@ export async function datadog(server?: string) {
   const isVisit = ({ meta }: DatadogSpan) => meta["http.url"]?.endsWith("/visit") === true;
   return {
     spans,
-    start: (setup: Setup) => startNode("datadog-node.ts", "dd-trace/initialize.mjs", { ...setup, recipe }, env),
+    start: (setup: Setup) =>
+      startNode("datadog-node.ts", import.meta.resolve("dd-trace/initialize.mjs"), { ...setup, recipe }, env),
     /** The names of all spans that a node has ended so far. They arrive no later than the span of one more request. */
     async namesSoFar(node: Awaited<ReturnType<typeof startNode>>): Promise<string[]> {
       await node.get("/visit");
