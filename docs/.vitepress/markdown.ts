@@ -15,13 +15,17 @@ export function linkDocstrings({ core }: MarkdownRenderer): void {
   });
 }
 
-/** The site has neither the changelog nor pages from `integration/`, so a link to one says where the file is. */
+/** A link to a file of the repository that has no page on the site. Of the packages, only the command line has one. */
+const WITHOUT_PAGE =
+  /^(?:\.\.\/)+((?:integration|examples)\/[^#]+|(?:CHANGELOG|CONTRIBUTING|RELEASING|SECURITY|adapters\/README|packages\/(?!cli\/)(?:[^/]+\/)?README)\.md)/;
+
+/** A link to a file that the site does not have says where the file is. */
 export function nameRepositoryFiles({ core }: MarkdownRenderer): void {
   core.ruler.push("repository-files", ({ tokens }) => {
     const inline = tokens.flatMap(({ children }) => children ?? []);
     for (const [index, token] of inline.entries()) {
       const href = token.type === "link_open" ? token.attrGet("href") : null;
-      const file = /^(?:\.\.\/)+(integration\/[^#]+\.md|CHANGELOG\.md)/.exec(href ?? "")?.[1];
+      const file = WITHOUT_PAGE.exec(href ?? "")?.[1];
       const end = file && inline.slice(index).find(({ type }) => type === "link_close");
       if (!end) continue;
       Object.assign(token, { type: "text", content: "" });
