@@ -11,8 +11,6 @@ import { Upstreams } from "./upstreams.js";
 
 export type BalancerOptions = ClientOptions;
 
-export const BALANCER_DEFAULTS: Readonly<Record<"timeoutMs" | "graceMs" | "minReady", number>> = CLIENT_DEFAULTS;
-
 /** An instance with a call in flight. End the call with one of the three methods; only the first counts. */
 export interface Picked extends Target, Disposable {
   succeeded(): void;

@@ -1,6 +1,6 @@
 import type { Store } from "@rollcall/core/store";
 import { pause } from "../../lease/context/context.js";
-import { type Case, type Group, groupOf } from "../../runner.js";
+import { type Group, groupOf } from "../../runner.js";
 import { fail, outcome, showError, timeOut, within } from "../../verdict.js";
 import type { StoreBackend, StoreCapability, StoreDoor, StoreTiming, TestedStore } from "./harness.js";
 import { keysOf } from "./records.js";
@@ -83,7 +83,5 @@ export class StoreContext {
   }
 }
 
-/** One requirement for every store. */
-export interface StoreCase extends Case<StoreCapability, StoreContext> {}
 export interface StoreGroup extends Group<StoreCapability, StoreContext> {}
 export const group = groupOf<StoreCapability, StoreContext>;
