@@ -24,7 +24,7 @@ async function later(name: string, needed: Readonly<Record<string, string>>, add
     writeFileSync(join(folder, file), change(readFileSync(join(folder, file), "utf8")));
   for (const file of globSync("package/{package.json,dist/**/*.js}", { cwd: folder }))
     edit(file, (text) => text.replaceAll(TODAY, LATER));
-  edit("package/dist/index.js", (text) => `${text}\n${additions}`);
+  if (additions !== "") edit("package/dist/index.js", (text) => `${text}\n${additions}`);
   const manifest = readJson<Manifest>(join(folder, "package/package.json"));
   const dependencies = { ...manifest.dependencies, ...needed };
   edit("package/package.json", () => JSON.stringify({ ...manifest, dependencies }));
