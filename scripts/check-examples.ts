@@ -1,12 +1,10 @@
 /** Compiles the TypeScript blocks of every README and of the documentation. Needs the build. */
 import { join } from "node:path";
-import { checkExamples, markdownFiles } from "./lib/example-check.ts";
+import { checkExamples, markdownFiles, NEST_OPTIONS, usesNest } from "./lib/example-check.ts";
 import type { Example } from "./lib/examples.ts";
 import { REPOSITORY } from "./lib/workspace.ts";
 
 const files = markdownFiles(REPOSITORY);
-/** NestJS needs its own kind of decorators, and shares a page with other frameworks. */
-const usesNest = ({ code }: Example) => /from "@(rollcall\/)?nestjs/.test(code);
 const check = (only: (example: Example) => boolean, compilerOptions: Record<string, boolean>) =>
   checkExamples(REPOSITORY, files, join(REPOSITORY, "integration/.cache/examples"), compilerOptions, { only });
 const isPlain = (example: Example) => !usesNest(example);
@@ -15,7 +13,7 @@ const reports = [
   check(isPlain, { erasableSyntaxOnly: true }),
   // Most projects have only `strict`, and the compiler then infers other types from optional fields.
   check(isPlain, { exactOptionalPropertyTypes: false, noUncheckedIndexedAccess: false }),
-  check(usesNest, { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true }),
+  check(usesNest, NEST_OPTIONS),
 ];
 const problems = [...new Set(reports.flatMap((report) => report.problems))];
 for (const problem of problems) console.error(problem);

@@ -18,6 +18,12 @@ export interface CheckOptions {
   readonly only?: (example: Example) => boolean;
 }
 
+/** The compiler options that a NestJS project has. */
+export const NEST_OPTIONS = { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true };
+
+/** NestJS needs its own kind of decorators, and shares a page with other frameworks. */
+export const usesNest = ({ code }: Example): boolean => /from "@(rollcall\/)?nestjs/.test(code);
+
 /** The Markdown files of a tree, relative to it, without installed and generated ones. */
 export const markdownFiles = (root: string): string[] => filesOf(root, "**/*.md");
 

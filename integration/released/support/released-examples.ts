@@ -2,16 +2,13 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { checkExamples, markdownFiles } from "../../../scripts/lib/example-check.ts";
+import { checkExamples, markdownFiles, NEST_OPTIONS, usesNest } from "../../../scripts/lib/example-check.ts";
 import { examplesIn } from "../../../scripts/lib/examples.ts";
 import { filesOf, REPOSITORY, readJson } from "../../../scripts/lib/workspace.ts";
 import type { Step } from "../changelog-steps.ts";
 import type { Packages } from "./released-packages.ts";
 
 const USER_DOCS = /^(README\.md$|docs\/(?!internals\/|decisions\/)|(packages|adapters|examples)\/[^/]+\/README\.md$)/;
-
-/** The compiler options that a NestJS project has. */
-const NEST_OPTIONS = { emitDecoratorMetadata: true, experimentalDecorators: true, isolatedModules: true };
 
 /** The programs that a release shows to its users: the examples of its docs, and the projects in `examples/`. */
 export class ReleasedExamples {
@@ -36,9 +33,9 @@ export class ReleasedExamples {
     const root = this.#write();
     const pages = [...this.#texts.keys()].filter(isPage);
     return [false, true].flatMap((isNest) => {
-      const files = pages.filter((file) => file.includes("nestjs") === isNest);
-      const { examples, problems } = checkExamples(root, files, join(root, "work"), isNest ? NEST_OPTIONS : {}, {
+      const { examples, problems } = checkExamples(root, pages, join(root, "work"), isNest ? NEST_OPTIONS : {}, {
         tsc,
+        only: (example) => usesNest(example) === isNest,
       });
       if (examples === 0) throw new Error(`${this.#folder} has no examples.`);
       return problems;
