@@ -139,7 +139,7 @@ export const disposal: readonly BrokenAdapter[] = [
     that: "reports an outage when dispose ends a lookup in flight",
     make: partly((_, correct) => ({
       async lookup(request) {
-        const begunBefore = correct.isDisposing === undefined;
+        const begunBefore = !correct.isDisposing;
         return correct.lookup(request).catch((error) => {
           const late = begunBefore && isDiscoveryError(error) && error.code === "DISPOSED";
           throw late ? correct.wrap(new Error("socket closed")) : error;
