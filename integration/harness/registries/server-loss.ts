@@ -60,7 +60,7 @@ export function serverLoss<Server>(
       it(`keeps its listing, ${outcome} when ${fault}`, async ({ onTestFinished }) => {
         const scene = await begin(await row.start(onTestFinished), onTestFinished);
         const result = await (cause ? outlastOutage(scene, cause) : keepPromise(scene, cell, onTestFinished));
-        console.log(`${row.name} | ${cell} | ${result}`);
+        process.stdout.write(`${row.name} | ${cell} | ${result}\n`);
       });
     }
   });
