@@ -136,6 +136,8 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
   });
 
   it("delivers and drops single sends, on the page and with the command", async () => {
+    // The first calls to new processes can time out on a busy machine, and the next call must not be repeated.
+    await expect.poll(() => seats.nodes[0]?.ask("bookTour")).toBe(0);
     await seats.nodes[0]?.ask("cancel", "gala", ODD_KEY);
     const { faults, page } = await browser.open(seats.url);
     page.on("dialog", (dialog) => void (dialog.type() === "confirm" ? dialog.accept() : dialog.dismiss()));
