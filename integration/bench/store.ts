@@ -6,7 +6,7 @@ import { measureAlarms } from "./store/alarms.ts";
 import { measureReads, measureReadsAgainstRelease, measureWrites } from "./store/calls.ts";
 import { measureKeys } from "./store/keys.ts";
 import { measureLoads } from "./store/loads.ts";
-import { measureFootprints, measureScan } from "./store/memory.ts";
+import { measureFootprints, measureScan, measureTypes } from "./store/memory.ts";
 import { measureTenure } from "./store/tenure.ts";
 import { measureTransfer } from "./store/transfer.ts";
 
@@ -20,6 +20,7 @@ const OPTIONS = {
     "transfer",
     "loads",
     "memory",
+    "types",
     "scan",
     "tenure",
   ]),
@@ -45,6 +46,7 @@ await benchmark(OPTIONS, async ({ only, quick, rounds }) => {
   if (has("transfer")) await measureTransfer(server.url(), Math.min(rounds, 3));
   if (has("loads")) await measureLoads(server.url());
   if (has("memory")) await measureFootprints(server.url());
+  if (has("types")) await measureTypes(server.url());
   if (has("scan")) await measureScan(server.url(), quick ? 200_000 : 2_000_000);
   if (has("tenure")) await measureTenure(quick ? [3] : [3, 12], quick ? 1 : 5);
 });

@@ -1,7 +1,8 @@
 /** One node with the default limits of memory and a type for each kind of content, in a child process. */
 import type { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor, type DurableStorage } from "@rollcall/cluster/actors";
-import { type EntityRefs, entities } from "@rollcall/entities";
+import type { Store } from "@rollcall/core/store";
+import { type EntityRefs, entities, workers } from "@rollcall/entities";
 import { postgresStore } from "@rollcall/postgres";
 import { startNode } from "../lib/start-node.ts";
 
@@ -38,7 +39,12 @@ class Stored extends InField {
   onAlarm(): void {}
 }
 
+class Idle extends DistributedActor.with() {
+  run(): void {}
+}
+
 let system: ClusterSystem;
+let store: Store;
 const hosted = new Map<string, EntityRefs<InField>>();
 let next = 0;
 
@@ -49,7 +55,8 @@ export async function start(url: string, tablePrefix: string): Promise<Record<"s
     // The verdicts rest on memory, also on a busy machine.
     settings.actors.callTimeoutMs = 60_000;
   });
-  const [store, stored] = [postgresStore({ url, tablePrefix }), Object.keys(CONTENTS)];
+  store = postgresStore({ url, tablePrefix });
+  const stored = Object.keys(CONTENTS);
   for (const type of stored) hosted.set(type, entities(system).host(type, { actor: Stored, store }));
   for (const type of WITHOUT_STORE) hosted.set(type, entities(system).host(type, { actor: InField }));
   await system.cluster.joined();
@@ -66,6 +73,21 @@ export async function visit(types: readonly string[], keys: number): Promise<voi
     }
   };
   await Promise.all(Array.from({ length: CALLERS }, caller));
+}
+
+export type Kind = "entities" | "workers";
+
+/** Hosts further types, and resolves when the store has responded for each of them. */
+export async function hostTypes(kind: Kind, names: readonly string[]): Promise<void> {
+  const host = (name: string) =>
+    kind === "entities"
+      ? entities(system).host(name, { actor: Stored, store })
+      : workers(system).host(name, { actor: Idle, store });
+  await Promise.all(names.map((name) => Array.fromAsync(host(name).keys())));
+}
+
+export async function stopTypes(kind: Kind, names: readonly string[]): Promise<void> {
+  await Promise.all(names.map((name) => (kind === "entities" ? entities : workers)(system).stop(name)));
 }
 
 export function countedBytes(): number {

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { Processes } from "../lib/processes.ts";
 import { Table } from "../lib/table.ts";
 import { verdicts } from "../lib/verdicts.ts";
@@ -10,6 +11,10 @@ const SMALL_HEAP = ["--max-old-space-size=256", "--max-semi-space-size=4"];
 const MOST_MB = 156;
 const SAMPLE = 4_000;
 const STEP = 10_000;
+const TYPES = 30;
+const SHARDS = 1_024;
+/** A node keeps the shards of a stopped type for up to a minute. */
+const FORGETS_MS = 70_000;
 
 /** Compares what `maxLiveBytes` counts for an entity with the growth of the heap. */
 export async function measureFootprints(url: string): Promise<void> {
@@ -27,6 +32,36 @@ export async function measureFootprints(url: string): Promise<void> {
     table.row(type, [heap, counted]);
     verdicts.atMost(`error of the estimate for "${type}"`, 100 * Math.abs(counted / heap - 1), 25, " %");
   }
+  table.print();
+}
+
+/** Measures what types and their shards add to the heap of a single node. */
+export async function measureTypes(url: string): Promise<void> {
+  await using processes = new Processes();
+  const { call } = processes.fork<typeof Node>(NODE, { flags: ["--expose-gc", "--max-old-space-size=4096"] });
+  await call.start(url, "types");
+  const growthOf = async (work: () => Promise<unknown>) => {
+    const before = await call.heapBytes();
+    await work();
+    return (await call.heapBytes()) - before;
+  };
+  const table = new Table("bytes", ["heap"]);
+  // The first round also pays for compiled code, which weighs little beside the workers.
+  for (const kind of ["workers", "entities"] as const) {
+    await call.hostTypes(kind, [kind]);
+    const names = Array.from({ length: TYPES }, (_, at) => `${kind}-${at}`);
+    const hosted = await growthOf(() => call.hostTypes(kind, names));
+    const stopped = await growthOf(() => call.stopTypes(kind, names).then(() => sleep(FORGETS_MS)));
+    table.row(`a type of ${kind} without keys`, [hosted / TYPES]);
+    table.row(`a type of ${kind} after its stop`, [(hosted + stopped) / TYPES]);
+  }
+  await call.visit(["alarm"], STEP);
+  // The first keys of a type use all of its shards, so the next keys add none.
+  const [first, second] = [
+    await growthOf(() => call.visit(["number"], STEP)),
+    await growthOf(() => call.visit(["number"], STEP)),
+  ];
+  table.row("a shard in use", [(first - second) / SHARDS]);
   table.print();
 }
 

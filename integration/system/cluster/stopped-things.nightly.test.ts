@@ -213,7 +213,7 @@ describe("a stopped type that has a new name at each start", () => {
   );
 
   // Besides the proxy, the node keeps the last plan and the crash counts, with which it goes on if it hosts the type again.
-  it("keeps no more than sizing.md says, as a type of workers", async () => {
+  it("keeps no more than measurements.md says, as a type of workers", async () => {
     expect(await bytesLeftBy(TYPES["a type of workers"] as Start, Infinity)).toBeLessThan(65_000);
   });
 });
