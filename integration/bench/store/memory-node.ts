@@ -40,7 +40,7 @@ class Stored extends InField {
 }
 
 class Idle extends DistributedActor.with() {
-  run(): void {}
+  async run(): Promise<void> {}
 }
 
 let system: ClusterSystem;
