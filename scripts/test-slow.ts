@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chosenTests, hintAt, testStep } from "./lib/chosen-tests.ts";
 import { printReport, REPORT_VARIABLE, requiredServers } from "./lib/server-report.ts";
-import { allPassed, BUILD, INSTALL_LIBRARIES, runSteps, type Step, summary } from "./lib/steps.ts";
+import { allPassed, BUILD, INSTALL_LIBRARIES, installStep, runSteps, type Step, summary } from "./lib/steps.ts";
 import { GROUP_NAMES, GROUPS, type GroupName, groupOf, isOfTier, serversOf } from "./lib/test-groups.ts";
 import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 
@@ -60,10 +60,7 @@ async function main(): Promise<number> {
 
 function preparation(groups: ReadonlySet<GroupName>, servers: "all" | readonly string[]): Step[] {
   const steps = [BUILD, INSTALL_LIBRARIES];
-  if ([...groups].some((name) => "usesServers" in GROUPS[name])) {
-    const options = ["--no-save", "--prefer-offline", "--prefix", "integration/toolchains"];
-    steps.push({ name: "toolchains", command: ["npm", "install", ...options] });
-  }
+  if ([...groups].some((name) => "usesServers" in GROUPS[name])) steps.push(installStep("integration/toolchains"));
   const fetch = ["node", "integration/harness/servers/fetch.ts"] as const;
   if (servers === "all") steps.push({ name: "servers", command: fetch });
   else if (servers.length > 0) steps.push({ name: "servers", command: [...fetch, ...servers] });

@@ -1,7 +1,7 @@
 /** The checks that each change has to pass. */
 import { LOCAL_CHECKS, ONLINE_CHECKS } from "../lib/checks.ts";
 import { testStep } from "../lib/chosen-tests.ts";
-import { INSTALL_LIBRARIES, runSteps, type Step, type StepResult } from "../lib/steps.ts";
+import { INSTALL_LIBRARIES, installStep, runSteps, type Step, type StepResult } from "../lib/steps.ts";
 import { SERVERS_STEP } from "../lib/unsteady.ts";
 import { OTHER_PROJECTS } from "../lib/workspace.ts";
 import { benchmark, npmRun, simulation, slowTests } from "./commands.ts";
@@ -14,12 +14,7 @@ const FETCH: Step = {
   givesWay: true,
 };
 const QUICK_TESTS: Step = { name: "npm test", command: npmRun("test"), env: { ROLLCALL_SEEDS: "all" } };
-const install = (project: string): Step => ({
-  name: `install ${project}`,
-  command: ["npm", "ci", "--prefer-offline", "--prefix", project],
-});
-/** The tests have installed `integration`, unless only the checks run. */
-const INSTALLS = OTHER_PROJECTS.map((project) => (project === "integration" ? INSTALL_LIBRARIES : install(project)));
+const INSTALLS = OTHER_PROJECTS.map(installStep);
 const CHECKS: readonly Step[] = [
   ...LOCAL_CHECKS,
   ...ONLINE_CHECKS,
@@ -45,7 +40,7 @@ export async function runGate(only: string | undefined): Promise<StepResult[]> {
 
   const fetching = run("servers", [FETCH]);
   const first = [
-    ...(await run("tests", [QUICK_TESTS, install("integration"), testStep("processes")])),
+    ...(await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")])),
     // Only now, so that the tests so far have shown that they need none of them.
     ...(await run("checks", INSTALLS)),
   ];

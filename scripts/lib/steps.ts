@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants, getPriority, setPriority } from "node:os";
-import { REPOSITORY } from "./workspace.ts";
+import { type OTHER_PROJECTS, REPOSITORY } from "./workspace.ts";
 
 /** The variable with the name of the running step. Steps within a step keep the name of the outer one. */
 export const STEP_VARIABLE = "ROLLCALL_STEP";
@@ -19,13 +19,15 @@ export interface Step {
 /** Builds all packages. Later steps do not run if it fails. */
 export const BUILD: Step = { name: "build", command: ["npm", "run", "--silent", "build"], essential: true };
 
-/** Installs the libraries that only `integration/` and the examples of the manual use, unless they are there. */
-export const INSTALL_LIBRARIES: Step = {
-  name: "libraries",
-  // Below `npm run --silent`, npm would not even say why it has failed.
-  command: ["npm", "install", "--no-save", "--prefer-offline", "--loglevel=error", "--prefix", "integration"],
+/** Installs a project with its own lock file, unless that is done. */
+export const installStep = (project: (typeof OTHER_PROJECTS)[number]): Step => ({
+  name: `install ${project}`,
+  command: ["node", "scripts/install.ts", project],
   essential: true,
-};
+});
+
+/** Installs the libraries that only `integration/` and the examples of the manual use. */
+export const INSTALL_LIBRARIES = installStep("integration");
 
 export interface StepResult {
   readonly name: string;
