@@ -8,8 +8,15 @@ describe("a generated table", () => {
     expect(withCells("a.md", TABLE, new Map([["A", ["new"]]]))).toBe(TABLE.replace("old", "new"));
   });
 
-  it("must have a row for each name in the code", () => {
-    const rows = new Map(["A", "B"].map((name) => [name, []]));
+  it("gets a row for each new name, beside the name that is next to it in the code", () => {
+    const rows = new Map(["first", "B", "next", "A"].map((name) => [name, ["x"]]));
+    expect(withCells("a.md", "| `A` | x |\n\n| `B` | x |\n", rows)).toBe(
+      "| `A` | x |\n\n| `first` | x |\n| `B` | x |\n| `next` | x |\n",
+    );
+  });
+
+  it("asks for a new row if one of its cells is written by hand", () => {
+    const rows = new Map(["A", "B"].map((name) => [name, ["new"]]));
     expect(() => withCells("a.md", TABLE, rows)).toThrow("a.md needs a row for B");
   });
 
