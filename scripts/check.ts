@@ -1,4 +1,4 @@
-/** `npm run check`: builds, and runs the static checks. */
+/** `npm run check`: builds, and checks what the files alone decide. */
 import { LOCAL_CHECKS, ONLINE_CHECKS } from "./lib/checks.ts";
 import { allPassed, BUILD, INSTALL_LIBRARIES, runSteps, type Step, summary } from "./lib/steps.ts";
 

@@ -1,6 +1,6 @@
 /**
- * `npm run ci`: runs the gate or the nightly parts. A failure does not end the run, so that one run shows all of them.
- * The last lines have the slowest files, the failures, the time of each step, and the count of the tests.
+ * `npm run ci`: runs the gate or the nightly parts. Only a failure of the build or of the gate's first checks ends the run,
+ * so that one run shows all other failures. The last lines have the slowest files, the failures, the time of each step, and the count of the tests.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -77,7 +77,9 @@ async function runAndReport(name: string, run: () => Promise<StepResult[]>): Pro
   section("Slowest test files", durations.slice(0, SLOWEST_FILES).join("\n"));
   section("Unsteady tests: their server did not start, and they passed alone", failureLines(unsteady));
   section("Failed tests", failureLines(failed));
-  const results = [...judged, ...(nightly || only ? [] : checkThatAllRan(folder))];
+  // A run that has failed may have ended early.
+  const isWhole = !nightly && only === undefined && allPassed(judged);
+  const results = [...judged, ...(isWhole ? checkThatAllRan(folder) : [])];
   const seconds = (performance.now() - startedAt) / 1000;
   const failedSteps = results.filter(({ outcome }) => outcome === "failed").length;
   console.log(`${summary(results)}\nAll steps of ${name}: ${(seconds / 60).toFixed(1)} min.`);

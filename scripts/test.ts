@@ -6,7 +6,7 @@ import { needBuild } from "./lib/test-groups.ts";
 const HELP = `npm test -- [part of a path …] [options of vitest]
 
 Builds, and runs each x.test.ts in packages/ and adapters/. These tests need only Node.js. With a path, it builds only if
-the tests need built packages. npm run test:slow runs all other tests, and npm run check has the static checks.
+the tests need built packages. npm run test:slow runs all other tests, and npm run check has the static checks and each x.check.test.ts.
 
   --reporter=default   prints each file and all output, instead of progress and failures
   --coverage           reports in coverage/index.html which code ran. Processes that tests start are not measured`;

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import type { MarkdownRenderer } from "vitepress";
-import { linkOnSite } from "./adapters";
+import { fileWithoutPage, linkOnSite } from "./adapters";
 import { docstringOnSite, isSourceLink } from "./docstrings";
 
 /** A link to a docstring leads to its source file in the repository, and to the pages of the API on the site. */
@@ -15,17 +15,13 @@ export function linkDocstrings({ core }: MarkdownRenderer): void {
   });
 }
 
-/** A link to a file of the repository that has no page on the site. Of the packages, only the command line has one. */
-const WITHOUT_PAGE =
-  /^(?:\.\.\/)+((?:integration|examples)\/[^#]+|(?:CHANGELOG|CONTRIBUTING|RELEASING|SECURITY|adapters\/README|packages\/(?!cli\/)(?:[^/]+\/)?README)\.md)/;
-
 /** A link to a file that the site does not have says where the file is. */
 export function nameRepositoryFiles({ core }: MarkdownRenderer): void {
   core.ruler.push("repository-files", ({ tokens }) => {
     const inline = tokens.flatMap(({ children }) => children ?? []);
     for (const [index, token] of inline.entries()) {
       const href = token.type === "link_open" ? token.attrGet("href") : null;
-      const file = WITHOUT_PAGE.exec(href ?? "")?.[1];
+      const file = fileWithoutPage(href ?? "");
       const end = file && inline.slice(index).find(({ type }) => type === "link_close");
       if (!end) continue;
       Object.assign(token, { type: "text", content: "" });

@@ -1,7 +1,7 @@
 /** The checks that each change has to pass. */
 import { LOCAL_CHECKS, ONLINE_CHECKS } from "../lib/checks.ts";
 import { testStep } from "../lib/chosen-tests.ts";
-import { INSTALL_LIBRARIES, installStep, runSteps, type Step, type StepResult } from "../lib/steps.ts";
+import { allPassed, INSTALL_LIBRARIES, installStep, runSteps, type Step, type StepResult } from "../lib/steps.ts";
 import { SERVERS_STEP } from "../lib/unsteady.ts";
 import { OTHER_PROJECTS } from "../lib/workspace.ts";
 import { benchmark, npmRun, simulation, slowTests } from "./commands.ts";
@@ -14,9 +14,9 @@ const FETCH: Step = {
   givesWay: true,
 };
 const QUICK_TESTS: Step = { name: "npm test", command: npmRun("test"), env: { ROLLCALL_SEEDS: "all" } };
-const INSTALLS = OTHER_PROJECTS.map(installStep);
-const CHECKS: readonly Step[] = [
-  ...LOCAL_CHECKS,
+/** `npm run check`, and the installations, which refuse an outdated lock file. */
+const FIRST_CHECKS = [...OTHER_PROJECTS.map(installStep), ...LOCAL_CHECKS];
+const FURTHER_CHECKS: readonly Step[] = [
   ...ONLINE_CHECKS,
   { name: "bills of materials", command: ["node", "scripts/sbom.ts"] },
   { name: "documentation", command: npmRun("docs:build") },
@@ -33,25 +33,30 @@ const SIMULATIONS = [
   "--applications --seeds 6 --twice 6",
 ].map((options) => simulation(`${options} --workers 1`));
 
-/** @param only the one part to run */
+/**
+ * Ends early if one of the first checks fails, because the rest takes ten times as long.
+ *
+ * @param only the one part to run
+ */
 export async function runGate(only: string | undefined): Promise<StepResult[]> {
   const run = (part: (typeof GATE_PARTS)[number], steps: readonly Step[], isBackground = false) =>
     runSteps(only === undefined || only === part ? steps : [], isBackground && only === undefined);
 
+  const checked = await run("checks", FIRST_CHECKS);
+  if (!allPassed(checked)) return checked;
+
   const fetching = run("servers", [FETCH]);
-  const first = [
-    ...(await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")])),
-    // Only now, so that the tests so far have shown that they need none of them.
-    ...(await run("checks", INSTALLS)),
-  ];
+  // If this part runs alone, as in its job of the workflow, it shows that `npm test` needs none of the other projects.
+  const tested = await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")]);
   // No result of the checks and the simulations depends on time, so they run while the other steps wait.
   const computing = Promise.all([
-    run("checks", CHECKS, true),
+    run("checks", FURTHER_CHECKS, true),
     run("simulations", SIMULATIONS, true),
     fetching.then(() => run("simulations", [{ ...testStep("simulations"), givesWay: true }])),
   ]);
   return [
-    ...first,
+    ...checked,
+    ...tested,
     ...(await fetching),
     ...(await run("servers", [slowTests(SERVERS_STEP, "--servers", "--alone")])),
     ...(await run("packages", [slowTests("tests: packaging", "--packaging")])),

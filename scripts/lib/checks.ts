@@ -1,6 +1,7 @@
+import { testStep } from "./chosen-tests.ts";
 import type { Step } from "./steps.ts";
 
-/** The static checks that need nothing but the build and the libraries of `integration/`. */
+/** What the files alone decide. These checks need nothing but the build and the libraries of `integration/`. */
 export const LOCAL_CHECKS: readonly Step[] = [
   { name: "lint", command: ["npm", "run", "--silent", "lint"] },
   { name: "dependencies", command: ["node", "scripts/check-dependencies.ts"] },
@@ -10,6 +11,7 @@ export const LOCAL_CHECKS: readonly Step[] = [
   { name: "exports", command: ["node", "scripts/exports.ts", "--check"] },
   { name: "examples", command: ["node", "scripts/check-examples.ts"] },
   { name: "reference", command: ["node", "scripts/reference.ts", "--check"] },
+  { ...testStep("checks"), name: "docs" },
 ];
 
 /** The checks that download programs or signatures. */

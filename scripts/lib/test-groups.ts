@@ -1,6 +1,6 @@
 /**
  * When a test runs: `npm test` runs each `x.test.ts` in `packages/` and `adapters/`, and `npm run test:slow` runs all other
- * tests. Each group below is one run of vitest, with as many workers as its tests can bear.
+ * tests. `npm run check` runs each `x.check.test.ts`. Each group below is one run of vitest, with as many workers as its tests can bear.
  */
 import { availableParallelism } from "node:os";
 import { matchesGlob } from "node:path";
@@ -47,6 +47,11 @@ const CORES = availableParallelism();
 
 /** A file belongs to the first group that matches it. */
 export const GROUPS = {
+  checks: {
+    about: "compares pages, manifests and sources, and needs no server; npm run check runs them too",
+    files: ["**/*.check.test.ts"],
+    workers: CORES,
+  },
   packaging: {
     about: "installs the packed packages, and runs the install lines of the docs",
     files: ["integration/packaging/**"],

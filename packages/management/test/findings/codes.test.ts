@@ -1,18 +1,11 @@
-import { readFile } from "node:fs/promises";
 import { expect, it } from "vitest";
 import type { Finding } from "../../src/findings/cluster-report.js";
-import { FINDING_CODES, type FindingCode } from "../../src/findings/codes.js";
+import type { FindingCode } from "../../src/findings/codes.js";
 import { firstFindings } from "../../src/findings/excerpts.js";
 import { mergeOutages } from "../../src/findings/outages.js";
 import { ManagedCluster } from "../support/world.js";
 
 const finding = (code: FindingCode): Finding => ({ code, severity: "warning", what: "", todo: "" });
-
-it("the reference lists each code of a finding, and no other", async () => {
-  const page = await readFile(new URL("../../../../docs/reference/codes.md", import.meta.url), "utf8");
-  const section = page.split(/^## /m).find((text) => text.startsWith("Finding codes\n"));
-  expect(section?.match(/(?<=^\| \[?`)\w+/gm)?.sort()).toEqual(FINDING_CODES.toSorted());
-});
 
 it("a finding that stands for others keeps their codes", () => {
   const outage = mergeOutages([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { markdownFiles } from "../../scripts/lib/example-check.ts";
-import { checkLinks } from "../../scripts/lib/link-check.ts";
+import { checkLinks, checkLinksOnSite } from "../../scripts/lib/link-check.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Fixture } from "./fixture.ts";
 
@@ -45,5 +45,40 @@ describe("the link check", () => {
     expect(problems({ "a.md": `${block}\n\`a[0](x)\`\n\n[here](#heading)\n` })).toEqual([
       "a.md:8: #heading is not a heading of that page.",
     ]);
+  });
+});
+
+describe("the check of the site's links", () => {
+  function problemsOnSite(file: string, link: string): string[] {
+    const others = ["docs/start/b.md", "docs/README.md", "adapters/b/README.md", "packages/core/README.md"];
+    using fixture = new Fixture({ ...Object.fromEntries(others.map((name) => [name, ""])), [file]: `\n[b](${link})` });
+    return checkLinksOnSite(fixture.root, markdownFiles(fixture.root));
+  }
+
+  it("finds no link in the documentation that is dead on the site", () => {
+    expect(checkLinksOnSite(REPOSITORY, markdownFiles(REPOSITORY))).toEqual([]);
+  });
+
+  it.each([
+    ["docs/start/a.md", "b.md#words"],
+    ["docs/start/a.md", "../images/b.svg"],
+    ["docs/start/a.md", "../../adapters/b/README.md"],
+    ["docs/start/a.md", "../../packages/core/README.md"],
+    ["docs/start/a.md", "../../packages/core/src/b.ts"],
+    ["adapters/a/README.md", "../../docs/start/b.md"],
+    ["README.md", "docs/images/b.svg"],
+    ["CONTRIBUTING.md", "scripts"],
+  ])("accepts in %s a link to %s", (file, link) => {
+    expect(problemsOnSite(file, link)).toEqual([]);
+  });
+
+  it.each([
+    ["docs/start/a.md", "../README.md"],
+    ["docs/start/a.md", "../../packages/core/test"],
+    ["docs/start/a.md", "../systemd/b.service"],
+    ["adapters/a/README.md", "package.json"],
+    ["README.md", "CONTRIBUTING.md"],
+  ])("reports in %s a link to %s, with its line", (file, link) => {
+    expect(problemsOnSite(file, link)).toEqual([expect.stringContaining(`${file}:2: ${link} is not on the site.`)]);
   });
 });

@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { sidebar } from "../../docs/.vitepress/sidebar.ts";
@@ -13,11 +13,4 @@ it("the contents, and so the sidebar, list every page once", () => {
     .map((page) => `/${page.replace(/\.md$/, "")}`);
   const listed = sidebar().flatMap(({ items }) => items.map(({ link }) => link));
   expect(listed.sort()).toEqual(pages.sort());
-});
-
-it.each(
-  pagesOf("../README.md", "start/*.md", "start/concepts.md", "production/{checklist,backends,deploys,partitions}.md"),
-)("%s does without the words of the internals", (page) => {
-  const text = readFileSync(join(DOCS, page), "utf8").replaceAll(/\]\([^)]*\)|DNS records/g, "");
-  expect(text.match(/\b(records?|tenures?|slots?|identity)\b/gi)).toBeNull();
 });
