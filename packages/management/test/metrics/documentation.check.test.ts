@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
+import { Registry } from "@prometheus-io/client";
 import { ClusterSystem } from "@rollcall/cluster";
-import { Registry } from "prom-client";
 import { describe, expect, it } from "vitest";
 import { clusterMetrics } from "../../src/metrics/index.js";
 import { METRICS } from "../../src/metrics/registered-metrics.js";
