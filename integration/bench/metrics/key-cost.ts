@@ -1,3 +1,4 @@
+import { register } from "@prometheus-io/client";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { actorsOf } from "@rollcall/cluster/internal";
 import { entities } from "@rollcall/entities";
@@ -20,7 +21,7 @@ export async function measureKeyCost(rounds: number): Promise<void> {
   const system = await joinNode([], (settings) => {
     settings.leadership.minimumMembers = 1;
   });
-  clusterMetrics(system);
+  clusterMetrics(system, { registry: register });
   const clerks = entities(system).host("clerk", Clerk);
   // One node serves both candidates, so that they share their code and their heap. Only the bench turns counting off.
   const interception: { counter: unknown } = Reflect.get(actorsOf(system), "interception");

@@ -2,6 +2,7 @@
  * What a program starts and stops while its nodes keep running must leave nothing in their memory. The test is nightly
  * because it computes for more than a minute, mostly to hand over jobs and shards.
  */
+import { register } from "@prometheus-io/client";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type ClusterSystem, lease } from "@rollcall/cluster";
@@ -152,7 +153,7 @@ const UNNAMED: Record<string, Start> = {
     };
   },
   "a handle of the metrics": (node) => {
-    clusterMetrics(node);
+    clusterMetrics(node, { registry: register });
     return () => {};
   },
   "a management server": async (node) => dispose(await managementServer(node, { port: 0 })),

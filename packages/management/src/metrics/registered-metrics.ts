@@ -19,7 +19,7 @@ export const METRICS: readonly MetricDefinition[] = [
   ...TRAFFIC_METRICS,
 ];
 
-/** The default metrics of prom-client contain this one. */
+/** The default metrics of the client contain this one. */
 const DEFAULT_EVENT_LOOP_METRIC = "nodejs_eventloop_lag_seconds";
 
 const delay = new EventLoopDelay();
@@ -112,7 +112,7 @@ function readSystem({ calls, isDowned, system: { cluster } }: Source) {
   };
 }
 
-/** A metric as prom-client's registry expects it. It computes its values when they are read. */
+/** A metric as the client's registry expects it. It computes its values when they are read. */
 class SystemMetric {
   readonly definition: MetricDefinition;
   readonly type: MetricDefinition["type"];
