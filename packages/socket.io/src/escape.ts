@@ -7,7 +7,10 @@ const JSON_KEY = `${MARK}json`;
 /** In place of a value that JSON omits, such as a function. */
 const OMITTED = Symbol("omitted");
 
-type Codec = Pick<ActorServices, "pack" | "unpack">;
+type Codec = Pick<ActorServices, "codec" | "unpack">;
+
+/** A value of `Temporal` is a string for all receivers of a message, because a browser gets it as JSON. */
+export const pack = ({ codec }: Codec, value: unknown): Uint8Array => codec.packWithTemporalAsStrings(value);
 
 /** Whether the codec of nodes refuses or misreads an object with this key. */
 export function isSpecialKey(key: string): boolean {
@@ -101,7 +104,7 @@ function hasMark(value: unknown): boolean {
 /** Packs a value and reads it again, because only the reader checks the depth. Undefined if the codec refuses it. */
 export function readable(codec: Codec, value: unknown): { packed: Uint8Array; value: unknown } | undefined {
   try {
-    const packed = codec.pack(value);
+    const packed = pack(codec, value);
     return { packed, value: codec.unpack(packed) };
   } catch {
     return undefined;
