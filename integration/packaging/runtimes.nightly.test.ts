@@ -26,10 +26,10 @@ beforeAll(async () => {
   const allowScripts = Object.fromEntries(Object.keys(RUNTIMES).map((name) => [name, true]));
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, dependencies: RUNTIMES, allowScripts }));
   await install(folder);
-  const names = ["cluster", "entities", "management", "mongodb", "mysql", "postgres", "sqlite", "static"];
+  const names = ["cluster", "entities", "management", "mongodb", "mysql", "postgres", "sqlite", "static", "testkit"];
   const used = PACKED.filter(({ shortName }) => names.includes(shortName));
   consumer = await Consumer.installing(used);
-  for (const name of ["node.mts", "shutdown.mts", "certificates.mts", "disturbed.mts", "first-dial.mts"])
+  for (const name of ["node.mts", "shutdown.mts", "certificates.mts", "disturbed.mts", "first-dial.mts", "simulated.mts"])
     consumer.write(name, readFileSync(new URL(`programs/${name}`, import.meta.url), "utf8"));
   consumer.write("show.ts", fileOfPage("start/tutorial", "show.ts"));
 }, 600_000);
@@ -75,6 +75,11 @@ function output(runtime: Runtime, ...args: string[]): Promise<string> {
   const [program, ...options] = programs[runtime];
   return consumer.run(program, ...options, ...args);
 }
+
+it.each(["node", "bun", "deno"] as const)("%s runs a simulated cluster with values of Temporal", async (runtime) => {
+  const times = "2030-10-27T02:30:00+01:00[Europe/Berlin] PT1.5S 1.5";
+  expect(await output(runtime, "simulated.mts")).toBe(`${times}\n${times}\n`);
+});
 
 /** `settings.tls` with a new CA. */
 async function tlsSettings(names?: string) {

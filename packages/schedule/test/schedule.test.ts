@@ -1,3 +1,4 @@
+import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { schedule } from "../src/index.js";
 import { eachSecond, JobWorld } from "./support/job-world.js";
@@ -16,6 +17,21 @@ describe("a schedule", () => {
       expect(world.times).toEqual(wanted);
     },
   );
+
+  it("stops at the end of its block with await using, and its name is then free", async () => {
+    await using world = new JobWorld("* * * * * *");
+    const [system] = await world.form(2);
+    let runs = 0;
+    const use = async () => {
+      await using _job = schedule(system, "report", "* * * * * *", () => void runs++);
+      await sleep(world.clock, 5_000);
+    };
+    for (const _ of [1, 2]) await world.clock.settle(use());
+    const runsInBlocks = runs;
+    await world.clock.advance(5_000);
+    expect(runsInBlocks).toBeGreaterThan(2);
+    expect(runs).toBe(runsInBlocks);
+  });
 
   it("skips a time while a run is in progress, unless runs may overlap", async () => {
     for (const overlap of [false, true]) {
@@ -53,8 +69,11 @@ describe("a schedule", () => {
     expect(world.times).toEqual(wanted);
   });
 
-  it("runs what a whole cluster missed if the program knows the last run", async () => {
-    const lastRun = new Date("2027-05-30T06:00Z");
+  it.each([
+    ["a Date", new Date("2027-05-30T06:00Z")],
+    ["an Instant", Temporal.Instant.from("2027-05-30T06:00Z")],
+    ["a ZonedDateTime", Temporal.ZonedDateTime.from("2027-05-30T08:00[Europe/Berlin]")],
+  ])("runs what a whole cluster missed if the program passes the last run as %s", async (_, lastRun) => {
     await using world = new JobWorld("0 6 * * *", { lastRun, missed: "run-once" });
     await world.startHosts(2);
     await world.clock.advance(10_000);

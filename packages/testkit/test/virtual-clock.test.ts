@@ -127,3 +127,14 @@ describe("VirtualClock", () => {
     await expect(clock.settle(new Promise(() => {}), 100)).rejects.toThrow("the promise settles");
   });
 });
+
+it.each([
+  ["an Instant", Temporal.Instant.from("2030-01-02T08:00Z")],
+  ["a ZonedDateTime", Temporal.ZonedDateTime.from("2030-01-02T09:00[Europe/Berlin]")],
+])("the calendar of a clock can begin at %s", (_, startsAt) => {
+  expect(new VirtualClock(startsAt).wallTime()).toBe(Date.parse("2030-01-02T08:00Z"));
+});
+
+it("a clock refuses a start that is no point in time", () => {
+  expect(() => new VirtualClock(Temporal.PlainDate.from("2030-01-02") as never)).toThrow("startsAt has to be");
+});

@@ -9,6 +9,7 @@ import { type Configure, type Node, SYSTEM, TENANT } from "./node.ts";
 import type { Load } from "./packages.ts";
 import { PART_NAMES, readShop, writeShop } from "./shop.ts";
 import { type Entry, SimulatedWorld } from "./simulated-world.ts";
+import { TEMPORAL_VALUES } from "./values.ts";
 import { hostWallets, NOTES, type Wallets } from "./wallets.ts";
 
 interface Scene {
@@ -245,6 +246,21 @@ export const SCENES: Readonly<Record<string, Scene>> = {
       });
     },
     read: (world) => finishWork(world),
+  },
+
+  /** The values are in a list, and in the hash of a call that has a receipt. */
+  temporal: {
+    async write(world, node) {
+      const wallets = hostWallets(node, "wallet");
+      await wallets.get("ada").note(TEMPORAL_VALUES);
+      await wallets.once("ada", "paid").add(1, TEMPORAL_VALUES);
+      await world.sleep(1_000);
+    },
+    async read(world) {
+      const wallets = hostWallets(await world.start(), "wallet");
+      const repeated = await wallets.once("ada", "paid").add(1, TEMPORAL_VALUES);
+      return { notes: await wallets.get("ada").notes(), repeated };
+    },
   },
 
   "task-started": crashInTask(0),

@@ -38,6 +38,23 @@ export const VALUES: Readonly<Record<string, unknown>> = {
   constructor: "only a name",
 };
 
+const ZONED = Temporal.ZonedDateTime.from("2030-10-27T02:30:00.123456789+01:00[Europe/Berlin]");
+
+/** One value of each class of `Temporal`, and a `Float16Array`. The shop lacks them, because earlier commits refuse them. */
+export const TEMPORAL_VALUES: readonly object[] = [
+  ZONED,
+  ZONED.withCalendar("japanese"),
+  ZONED.toInstant(),
+  ZONED.toPlainDateTime(),
+  ZONED.toPlainTime(),
+  ZONED.toPlainDate(),
+  ZONED.toPlainDate().withCalendar("hebrew"),
+  ZONED.toPlainDate().toPlainMonthDay(),
+  ZONED.toPlainDate().toPlainYearMonth(),
+  new Temporal.Duration(-1, -2, -3, -4, -5, -6, -7, -1_500, -9, -10),
+  Float16Array.of(1.5, -2),
+];
+
 /** Keys that a store escapes, or that look like names of Rollcall or of JavaScript. */
 export const KEYS = ["Zoë/1", "a\0b", "\uffff2a", "__keys__", "__proto__", "$pattern:a", "$entity.wallet.*"];
 
@@ -49,6 +66,8 @@ export function show(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(show);
   const type = Object.getPrototypeOf(value)?.constructor.name;
   if (value instanceof Date) return `${type} ${value.toJSON()}`;
+  if (value instanceof Temporal.Duration) return `${type} ${value} with ${value.milliseconds} ms`;
+  if (String(Reflect.get(value, Symbol.toStringTag)).startsWith("Temporal.")) return `${type} ${value}`;
   if (value instanceof RegExp) return `${type} ${value}`;
   if (value instanceof ArrayBuffer) return `${type} ${new Uint8Array(value)}`;
   if (value instanceof DataView) return `${type} ${new Uint8Array(value.buffer, value.byteOffset, value.byteLength)}`;
