@@ -1,3 +1,4 @@
+import { ownBytes } from "@rollcall/core/internal";
 import type { WireContext } from "../definition/wire-types.js";
 import { ByteReader, ByteWriter } from "./bytes.js";
 import { QuickReader, UNREAD } from "./quick-reader.js";
@@ -151,7 +152,7 @@ export class BatchWriter {
     const { bytes, end, start } = packSendable(values, value);
     const shapes = values.takeShapes();
     if (shapes !== undefined) this.#shapes.push(...shapes);
-    const keys = shapes === undefined ? this.#keys : Buffer.from(JSON.stringify(this.#shapes));
+    const keys = shapes === undefined ? this.#keys : ownBytes([Buffer.from(JSON.stringify(this.#shapes))]);
     const size = this.#fixedBytes + writer.length + LENGTH_BYTES + end - start + keys.length;
     if (size > this.#maxSharedBytes) {
       if (writer.length > 0) return false;
@@ -199,7 +200,7 @@ export class BatchReader {
   #read(reader: ByteReader, end: number): unknown[] {
     const { bytes } = reader;
     const keys = bytes.subarray(end);
-    if (!keys.equals(this.#keys)) this.#learn(Buffer.from(keys));
+    if (!keys.equals(this.#keys)) this.#learn(ownBytes([keys]));
     const values: unknown[] = [];
     while (reader.at < end) {
       const next = reader.block();

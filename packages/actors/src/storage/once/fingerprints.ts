@@ -3,6 +3,8 @@
  * position of its receipt (the stored outcome of its call). See docs/reference/stored-form.md.
  */
 
+import { ownBytes } from "@rollcall/core/internal";
+
 /**
  * A sorted piece of the index that finds the receipts (stored outcomes) of calls. Each entry has four bytes for the
  * fingerprint (a short hash) of an idempotency key, and two bytes for the position of its receipt modulo 65,536. The
@@ -84,7 +86,7 @@ export const formatRun = ({ buffer, byteLength, byteOffset }: Run): string =>
 export function parseRun(entry: unknown): Run | undefined {
   if (typeof entry !== "string") return undefined;
   const run = Buffer.from(entry, "base64");
-  return run.length % ENTRY_BYTES === 0 && 4 * run.length === 3 * entry.length ? viewOf(run) : undefined;
+  return run.length % ENTRY_BYTES === 0 && 4 * run.length === 3 * entry.length ? viewOf(ownBytes([run])) : undefined;
 }
 
 function pack(entries: readonly number[]): Run {
