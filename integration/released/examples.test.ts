@@ -23,8 +23,8 @@ describe(`with today's packages and the steps of CHANGELOG.md`, () => {
 
 describe("each step of changelog-steps.ts", () => {
   it("is named in CHANGELOG.md", () => {
-    const changelog = readFileSync(join(TODAY.folder, "CHANGELOG.md"), "utf8").replaceAll(/\s+/g, " ");
-    expect(STEPS.filter(({ words }) => !changelog.includes(words))).toEqual([]);
+    const changelog = readFileSync(join(TODAY.folder, "CHANGELOG.md"), "utf8");
+    expect(STEPS.filter(({ name }) => !changelog.includes(`\`${name}\``))).toEqual([]);
   });
 
   it("changes an example", () => {

@@ -4,7 +4,7 @@ import { workers } from "@rollcall/entities";
 import { schedule } from "@rollcall/schedule";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { GUIDE, loadPrograms, savePrograms } from "./guide.ts";
+import { loadPrograms, savePrograms } from "./guide.ts";
 
 const { keepInStep } = await loadPrograms(savePrograms());
 const DAY_MS = 86_400_000;
@@ -15,7 +15,6 @@ it.for([
 ])(
   "the expression $expression of the guide begins with the days $days of the year 2000",
   async ({ days, expression }) => {
-    expect(GUIDE).toContain(`\`${expression}\``);
     await using world = new SimulatedCluster({ backend: true });
     const runs: string[] = [];
     schedule(

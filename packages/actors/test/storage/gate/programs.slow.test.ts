@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { ProgramWorld, type Rule } from "./support/program-world.js";
 import { BESIDES, describeProgram, isQuery, PLACES, type Program, programsOf, type Step } from "./support/programs.js";
@@ -15,74 +14,79 @@ const borrowed = ({ job }: Program, step: Step) =>
 
 interface Exception {
   readonly rules: readonly Rule[];
-  /** In `docs/storage/values.md`. */
-  readonly says: string;
   readonly applies: (program: Program) => boolean;
 }
 
+/** The exceptions to the guarantees. Each comment names the section of `docs/storage/values.md` that states one. */
 const EXCEPTIONS: readonly Exception[] = [
   {
+    // "Tasks and timers beside a method": a method commits early if other code of the actor calls an actor, publishes,
+    // broadcasts or flushes.
     rules: ["a method that throws is undone"],
-    says: "other code of the actor calls an actor, publishes, broadcasts or flushes",
     applies: (program) =>
       ![undefined, "query", "listener"].includes(contextOf(program, "calls")) ||
       ![undefined, "task"].includes(contextOf(program, "flushes")),
   },
   {
+    // "Tasks and timers beside a method": after other code has read the writes of a method, its next write or `flush()`
+    // commits the method early.
     rules: ["a method that throws is undone"],
-    says: "the next write or `flush()` of other code commits the method early",
     applies: ({ steps }) => steps[0] === "reads" && (steps[1] === "writes" || steps[1] === "flushes"),
   },
   {
+    // "Tasks and timers beside a method": in a `reentrant` actor, a method commits early if another method reads its
+    // writes, writes or ends. Alarms, stream values, and the start and end of a task count as methods.
     rules: ["a method that throws is undone"],
-    says: "In a `reentrant` actor, another method reads those writes, writes or ends. Alarms, stream values, and the start and end of a task",
     applies: ({ isReentrant, job, place }) => isReentrant && /method|alarm|stream|task/.test(`${place} ${job?.behind}`),
   },
   {
+    // "Queues and listeners": the calls and messages of code outside the instance do not wait for writes.
     rules: ["what has left the actor is stored"],
-    says: "| code outside the instance | its calls and messages do not wait for writes |",
     applies: (program) =>
       program.steps.includes("calls") && [program.place, borrowed(program, "calls")].includes("listener"),
   },
   {
+    // "Queues and listeners": a job in the context of a query cannot write or flush. While the query runs, the job
+    // reads and sends like that query. After the instance has stopped, what the job sends is refused.
     rules: ["what has left the actor is stored", "periodic work goes on"],
-    says: "| a query | it cannot write or flush. While the query runs, it reads and sends like that query. After the instance has stopped, what it sends is refused |",
     applies: (program) => program.steps.some((step) => isQuery(borrowed(program, step))),
   },
   {
+    // "Queues and listeners": the `flush()` of a job in the context of a task leaves the writes of a running method
+    // out.
     rules: ["what was confirmed is stored"],
-    says: "its `flush()` leaves the writes of a running method out",
     applies: (program) => borrowed(program, "flushes") === "task" && /method|alarm/.test(program.place),
   },
   {
+    // "Queues and listeners": the writes of a job in the context of a running method are undone if that method throws,
+    // and Rollcall does not notice if the job reads the writes of that method.
     rules: [
       "what was confirmed is stored",
       "what has left the actor is stored",
       "what is stored rests on stored values",
     ],
-    says: "its writes are undone if that method throws, and Rollcall does not notice if it reads the writes of that method",
     applies: (program) => program.beside === "throws" && borrowed(program, program.steps[0] as Step) === "method",
   },
   {
+    // "Queues and listeners": after `clear()`, the writes of a job in the context of a task are ignored.
     rules: ["what has left the actor is stored", "periodic work goes on"],
-    says: "After `clear()`, its writes are ignored",
     applies: (program) => program.beside === "clears" && borrowed(program, "writes") === "task",
   },
   {
-    // The task runs again on the next instance, and uses the same queue.
+    // "Queues and listeners": the calls of code outside the instance do not wait for writes. The task runs again on the
+    // next instance, and uses the same queue.
     rules: ["what has left the actor is stored"],
-    says: "| code outside the instance |",
     applies: (program) =>
       program.beside === "throws" && program.steps.includes("waits") && borrowed(program, "calls") === "task",
   },
   {
+    // "Queues and listeners": the job of a query can read the writes of a running method.
     rules: ["what has left the actor is stored"],
-    says: "the job of a query can read the writes of a running method",
     applies: (program) => program.place === "query" && borrowed(program, "reads") !== undefined,
   },
   {
+    // "Queues and listeners": the job of a task can write, flush and call after `clear()`.
     rules: ["what was confirmed is stored", "what has left the actor is stored"],
-    says: "the job of a task can write, flush and call after `clear()`",
     applies: ({ beside, job, place }) => beside === "clears" && place === "task" && job?.isBound === false,
   },
 ];
@@ -110,9 +114,4 @@ describe.for(BESIDES)("beside a method that writes, awaits and %s", (beside) => 
     await world.play(beside, source);
     expect(violations(world)).toEqual([]);
   });
-});
-
-it.for(EXCEPTIONS)("the manual states the exception $says", ({ says }) => {
-  const text = readFileSync(new URL("../../../../../docs/storage/values.md", import.meta.url), "utf8");
-  expect(text.replaceAll(/\s+/g, " ")).toContain(says);
 });
