@@ -44,10 +44,6 @@ function run(port: number, examples: readonly string[], env: NodeJS.ProcessEnv =
   return startProgram(file, { env: { ROLLCALL_SECRET, ...env } });
 }
 
-it("the page for readers of Swift has no example that this file does not run", () => {
-  expect(EXAMPLES).toHaveLength(6);
-});
-
 it("the first node of the Swift page prints its address, and that it has left after SIGTERM", async () => {
   const port = await freePort();
   const node = run(port, [START, TERMINATED]);

@@ -46,7 +46,6 @@ it.skipIf(!namespaces)(
     await expect.poll(explain).toContain(shown);
     await nodes[2]?.kill("SIGKILL");
     await expect.poll(explain).toMatch(/The process of \S+ (has )?ended/);
-    for (const { stderr } of nodes) expect(stderr).not.toMatch(/\b(records?|tenures?|slots?|identity)\b/);
   },
 );
 

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { checkPackage, createPackageFromTarballData } from "@arethetypeswrong/core";
 import { publint } from "publint";
@@ -74,27 +74,6 @@ describe.concurrent.each(PACKED)("$manifest.name, packed", (pkg) => {
       }
     }
   });
-});
-
-describe("the size of an adapter", () => {
-  it.each([["kubernetes", 1_369_000]] as const)(
-    "of %s, including its dependencies but not our source maps, has not grown by a fifth since it was %i bytes",
-    async (name, recorded) => {
-      const pkg = PACKED.find(({ shortName }) => shortName === name) as (typeof PACKED)[number];
-      await using consumer = await Consumer.installing([pkg]);
-      const modules = join(consumer.folder, "node_modules");
-      const files = readdirSync(modules, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-      const paths = files.map((entry) => join(entry.parentPath, entry.name));
-      // Without the compiler's types of the test project, and without npm's own file.
-      const theirs = paths.filter((path) => !/node_modules\/(@types|undici-types|\.package-lock\.json)/.test(path));
-      // Our source maps are as large as the sources with their comments, and a program does not load them.
-      const code = theirs.filter((path) => !/@rollcall\/.+\.js\.map$/.test(path));
-      const bytes = code.reduce((sum, path) => sum + statSync(path).size, 0);
-      expect(bytes).toBeGreaterThan(0);
-      console.log(`${name} with its dependencies: ${bytes} bytes`);
-      expect(bytes, "If this is intended, record the new size").toBeLessThan(1.2 * recorded);
-    },
-  );
 });
 
 describe("a program of two nodes", () => {

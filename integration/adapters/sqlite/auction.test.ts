@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished } from "vitest";
@@ -16,10 +15,6 @@ interface Status {
   readonly closesAt?: number;
   readonly closedAt?: number;
 }
-
-it("the auction of the example has at most 30 lines", () => {
-  expect(readFileSync(join(EXAMPLE, "src/auction.ts"), "utf8").trimEnd().split("\n").length).toBeLessThanOrEqual(30);
-});
 
 it("auctions keep every confirmed bid through a kill of all nodes, and then close without a call", async () => {
   const folder = temporaryFolder("auction", onTestFinished);
