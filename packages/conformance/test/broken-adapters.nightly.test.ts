@@ -94,6 +94,5 @@ async function rejects(
   const others = failed.map(({ name }) => name).filter((name) => name !== adapter.rejectedBy);
   const meant = failed.find(({ name }) => name === adapter.rejectedBy);
   expect(meant?.error?.message ?? `passed, while these failed: ${others.join("; ")}`).toMatch(adapter.says);
-  if (typeof adapter.also === "number") expect(others.length).toBeLessThanOrEqual(adapter.also);
-  else expect(others.sort()).toEqual([...(adapter.also ?? [])].sort());
+  expect(others.length, `these cases failed, too: ${others.join("; ")}`).toBeLessThanOrEqual(adapter.also ?? 2);
 }

@@ -58,7 +58,7 @@ export const announcing: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "other discoveries list an announced instance",
     says: /after announce had resolved: announce resolves once the mechanism lists the instance for others/,
-    also: 7,
+    also: 9,
   },
   {
     that: "announces without metadata",
@@ -69,7 +69,7 @@ export const announcing: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "other discoveries list the announced id and metadata",
     says: /list metadata zone=undefined instead of "zone-1": store them, or declare without\.metadata/,
-    also: ["metadata with separators and digits are listed unchanged"],
+    also: 3,
   },
   {
     that: "returns another instance than it registered",
@@ -79,12 +79,7 @@ export const announcing: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "the announcement contains the instance as it is listed",
     says: /return the instance as the mechanism lists it/,
-    also: [
-      "other discoveries list the announced id and metadata",
-      "an announced instance is registered again after the registry lost it",
-      "an announcement is renewed again after an outage",
-      "an announcement is still renewed after the other uses of its discovery have ended",
-    ],
+    also: 6,
   },
   {
     that: "stores IPv6 addresses with brackets",
@@ -119,17 +114,14 @@ export const announcing: readonly BrokenAdapter[] = [
     make: (options) => new Expiring(options),
     rejectedBy: "an announced instance stays listed",
     says: /renew the registration well before it expires/,
-    also: 3,
+    also: 5,
   },
   {
     that: "does not notice that the registry has lost its instance",
     make: (options) => new Unrenewed(options),
     rejectedBy: "an announced instance is registered again after the registry lost it",
     says: /when a renewal finds that the registry has forgotten the instance, register it again/,
-    also: [
-      "an announcement is renewed again after an outage",
-      "an announcement is still renewed after the other uses of its discovery have ended",
-    ],
+    also: 4,
   },
   {
     that: "keeps only the latest announcement",
@@ -153,17 +145,7 @@ export const announcing: readonly BrokenAdapter[] = [
     make: withdrawing(async () => {}),
     rejectedBy: "a withdrawn instance is no longer listed",
     says: /withdrawing removes the instance from the registry/,
-    also: [
-      "an announced IPv6 address is listed unchanged",
-      "instances without ids that share a host or a port are announced apart",
-      "one discovery can announce two instances",
-      "an announcement can be withdrawn repeatedly, even concurrently",
-      "a withdrawn instance stays unlisted",
-      "a renewal in flight does not register a withdrawn instance again",
-      "an instance can be announced again after it was withdrawn",
-      "a subscription goes on after its discovery has withdrawn an instance",
-      "a withdrawal during an outage does not resolve while the instance is listed",
-    ],
+    also: 11,
   },
   {
     that: "cannot be withdrawn twice",
@@ -189,7 +171,7 @@ export const announcing: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a withdrawn instance stays unlisted",
     says: /a late renewal must not register it again: stop renewals before removing the instance/,
-    also: ["a renewal in flight does not register a withdrawn instance again"],
+    also: 3,
   },
   {
     that: "registers a withdrawn instance again when a renewal returns",
@@ -215,13 +197,7 @@ export const announcing: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a renewal in flight does not register a withdrawn instance again",
     says: /was withdrawn while the registry did not answer/,
-    also: [
-      "an announced IPv6 address is listed unchanged",
-      "instances without ids that share a host or a port are announced apart",
-      "a withdrawn instance is no longer listed",
-      "a withdrawn instance stays unlisted",
-      "a subscription goes on after its discovery has withdrawn an instance",
-    ],
+    also: 7,
   },
   {
     that: "cannot announce the same instance again",
@@ -281,7 +257,7 @@ export const announcing: readonly BrokenAdapter[] = [
     make: (options) => new DisposedWithoutWithdrawing(options),
     rejectedBy: "dispose withdraws all announced instances",
     says: /dispose of the discovery withdraws its announcements/,
-    also: ["dispose leaves nothing registered while announce is in flight"],
+    also: 3,
   },
   {
     that: "does not withdraw announcements in flight when it is disposed",
@@ -299,10 +275,6 @@ export const announcing: readonly BrokenAdapter[] = [
     },
     rejectedBy: "dispose leaves nothing registered while announce is in flight",
     says: /dispose also withdraws announcements in flight/,
-    also: [
-      "an announcement fails while the backend is unavailable",
-      "announce leaves nothing registered if its signal aborts in flight",
-      "announce leaves nothing registered if its signal aborts while the backend writes",
-    ],
+    also: 5,
   },
 ];

@@ -11,13 +11,6 @@ function partly(members: (immortal: HandWrittenDiscovery, correct: HandWrittenDi
   };
 }
 
-const AFTER_DISPOSE = [
-  "a lookup after dispose fails with DISPOSED",
-  "a subscription after dispose fails with DISPOSED",
-  "an announcement after dispose fails with DISPOSED",
-  "a lookup in flight during dispose fails with DISPOSED",
-];
-
 class WithoutCode extends HandWrittenDiscovery {
   override disposedError() {
     return new Error("closed") as never;
@@ -39,7 +32,7 @@ export const disposal: readonly BrokenAdapter[] = [
     })),
     rejectedBy: "dispose ends a subscription that waits for a change",
     says: /had not ended after 100 ms: dispose ends every subscription normally/,
-    also: ["dispose ends a subscription whose first request is in flight"],
+    also: 3,
   },
   {
     that: "waits for the first answer before dispose ends a subscription",
@@ -99,7 +92,7 @@ export const disposal: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "dispose succeeds before the discovery was used",
     says: /release only what was opened/,
-    also: AFTER_DISPOSE.slice(0, 3),
+    also: 5,
   },
   {
     that: "allows lookups after dispose",
@@ -133,7 +126,7 @@ export const disposal: readonly BrokenAdapter[] = [
     make: (options) => new WithoutCode(options),
     rejectedBy: "a lookup after dispose fails with DISPOSED",
     says: /lookup failed with Error \(closed\): .* so that supervise does not retry/,
-    also: [...AFTER_DISPOSE.slice(1), "dispose leaves nothing registered while announce is in flight"],
+    also: 6,
   },
   {
     that: "reports an outage when dispose ends a lookup in flight",

@@ -32,7 +32,7 @@ export const endings: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "a subscription yields nothing if its signal is already aborted",
     says: /yielded \{.*\} instead of ending: check signal\.aborted first/,
-    also: ["no listener stays on the caller's signal after a subscription and a lookup"],
+    also: 3,
   },
   {
     that: "listens to the signal only after the first listing",
@@ -55,10 +55,7 @@ export const endings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a subscription that is aborted before the first read yields nothing",
     says: /check signal\.aborted at the first read/,
-    also: [
-      "abort ends a subscription at once while its first request is in flight",
-      "no listener stays on the caller's signal after a subscription and a lookup",
-    ],
+    also: 4,
   },
   {
     that: "throws the abort reason",
@@ -75,14 +72,7 @@ export const endings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "abort ends a subscription that waits for a change",
     says: /threw Error \(enough\) instead of ending: abort ends the iteration normally/,
-    also: [
-      "a subscription that ends does not affect another one",
-      "a subscription yields nothing if its signal is already aborted",
-      "a subscription that is aborted before the first read yields nothing",
-      "abort between two reads ends the subscription",
-      "abort ends a subscription at once while its first request is in flight",
-      "a subscription yields no changes after abort",
-    ],
+    also: 8,
   },
   {
     that: "ignores the signal",
@@ -93,13 +83,7 @@ export const endings: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "abort ends a subscription that waits for a change",
     says: /had not ended after 100 ms/,
-    also: [
-      "a subscription that ends does not affect another one",
-      "a subscription that is aborted before the first read yields nothing",
-      "abort between two reads ends the subscription",
-      "abort ends a subscription at once while its first request is in flight",
-      "a subscription yields no changes after abort",
-    ],
+    also: 7,
   },
   {
     that: "yields an unread listing after abort",
@@ -121,7 +105,7 @@ export const endings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a subscription yields no changes after abort",
     says: /discard unread listings when the signal aborts/,
-    also: ["a failed subscription stays ended after the backend recovers"],
+    also: 3,
   },
   {
     that: "continues after break",
@@ -144,7 +128,7 @@ export const endings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "break ends the subscription",
     says: /yielded another listing after break/,
-    also: ["return() before the first read ends the subscription"],
+    also: 3,
   },
   {
     that: "is a plain async generator",
@@ -156,7 +140,7 @@ export const endings: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "return() ends a subscription that waits for a change",
     says: /a plain async generator queues it behind the pending read/,
-    also: ["return() ends a subscription while its first request is in flight"],
+    also: 3,
   },
   {
     that: "ignores return() before the first read",

@@ -74,12 +74,7 @@ export const failures: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a lookup fails while the backend is unavailable",
     says: /lookup returned 0 instances: a failure is not an empty listing/,
-    also: [
-      "a lookup does not return an earlier listing during an outage",
-      "an outage error has a code, the discovery's name and a description",
-      "an outage error is retryable",
-      "lookups and subscriptions fail if all records are malformed",
-    ],
+    also: 6,
   },
   {
     that: "yields an empty listing when the registry becomes unavailable",
@@ -89,11 +84,7 @@ export const failures: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a subscription fails instead of yielding an empty listing when the backend becomes unavailable",
     says: /yielded \{\} instead of failing: a failure is not an empty listing/,
-    also: [
-      "every subscription fails when the backend becomes unavailable",
-      "a failed subscription stays ended after the backend recovers",
-      "a new subscription works after the backend recovers",
-    ],
+    also: 5,
   },
   {
     that: "yields an empty first listing during an outage",
@@ -103,11 +94,7 @@ export const failures: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a new subscription fails while the backend is unavailable",
     says: /yielded \{\} instead of failing: a failure is not an empty listing/,
-    also: [
-      "an outage error has a code, the discovery's name and a description",
-      "an outage error is retryable",
-      "lookups and subscriptions fail if all records are malformed",
-    ],
+    also: 5,
   },
   {
     that: "retries by itself",
@@ -117,15 +104,7 @@ export const failures: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a subscription fails instead of yielding an empty listing when the backend becomes unavailable",
     says: /did not fail within .* a subscription is one session: if the registry is unavailable, throw/,
-    also: [
-      "a new subscription fails while the backend is unavailable",
-      "every subscription fails when the backend becomes unavailable",
-      "a failed subscription stays ended after the backend recovers",
-      "a new subscription works after the backend recovers",
-      "an outage error has a code, the discovery's name and a description",
-      "an outage error is retryable",
-      "lookups and subscriptions fail if all records are malformed",
-    ],
+    also: 9,
   },
   {
     that: "reports an outage to one subscriber only",
@@ -211,12 +190,7 @@ export const failures: readonly BrokenAdapter[] = [
     make: wording((_, cause) => cause as Error),
     rejectedBy: "a lookup fails while the backend is unavailable",
     says: /threw Error \(connection refused\), which is not a DiscoveryError: wrap it with toDiscoveryError/,
-    also: [
-      "a lookup does not return an earlier listing during an outage",
-      "an outage error has a code, the discovery's name and a description",
-      "an outage error is retryable",
-      "an announcement fails while the backend is unavailable",
-    ],
+    also: 6,
   },
   {
     that: "uses an unknown error code",
@@ -225,7 +199,7 @@ export const failures: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "an outage error has a code, the discovery's name and a description",
     says: /has code "ECONNREFUSED": use one of DISCOVERY_ERROR_CODES/,
-    also: ["an outage error is retryable"],
+    also: 3,
   },
   {
     that: "omits its name from errors",
@@ -267,11 +241,6 @@ export const failures: readonly BrokenAdapter[] = [
     },
     rejectedBy: "an announcement fails while the backend is unavailable",
     says: /announce resolved although nothing can be registered/,
-    also: [
-      "dispose leaves nothing registered while announce is in flight",
-      "an announcement is renewed again after an outage",
-      "announce leaves nothing registered if its signal aborts while the backend writes",
-      "announce does not resolve while the backend does not respond",
-    ],
+    also: 9,
   },
 ];

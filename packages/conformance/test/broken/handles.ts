@@ -47,12 +47,7 @@ export const handles: readonly BrokenAdapter[] = [
     make: leakingOn("open"),
     rejectedBy: "a subscription without a read opens no handles",
     says: /subscribe\(\) without a read leaves 5 × Timeout open .*: open the session at the first next\(\), not before/,
-    also: [
-      "an aborted subscription leaves no handles open",
-      "a subscription that ends by break leaves no handles open",
-      "a failed subscription leaves no handles open",
-      "a disposed discovery leaves no handles open",
-    ],
+    also: 6,
   },
   {
     that: "keeps its timer after abort",
@@ -85,7 +80,7 @@ export const handles: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a lookup leaves no handles open",
     says: /a finished lookup leaves 5 × Timeout open .*: cancel its time-out/,
-    also: ["a disposed discovery leaves no handles open"],
+    also: 3,
   },
   {
     that: "continues to renew a withdrawn announcement",

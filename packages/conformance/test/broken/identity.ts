@@ -48,7 +48,7 @@ export const identity: readonly BrokenAdapter[] = [
     make: (options) => new Renamed(options),
     rejectedBy: "the name is a non-empty string that never changes",
     says: /compute it once, in the factory/,
-    also: ["a lookup reports a malformed record"],
+    also: 3,
   },
   {
     that: "has an empty name",
@@ -79,6 +79,6 @@ export const identity: readonly BrokenAdapter[] = [
     make: (options) => replaced(new HandWrittenDiscovery(options), { announce: undefined as never }),
     rejectedBy: "the discovery can announce unless the harness rules it out",
     says: /declare without\.announce/,
-    also: 30,
+    also: 36,
   },
 ];

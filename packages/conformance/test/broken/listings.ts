@@ -51,12 +51,7 @@ export const listings: readonly BrokenAdapter[] = [
       }),
     rejectedBy: "the first listing contains all registered instances",
     says: /no listing came within .*: yield the complete current listing before waiting/,
-    also: [
-      "a watch reports each new and each removed instance",
-      "a new instance is listed together with the existing ones",
-      "a slow consumer receives the latest listing instead of a queue",
-      "one discovery can announce two instances",
-    ],
+    also: 6,
   },
   {
     that: "does not yield an empty first listing",
@@ -70,11 +65,7 @@ export const listings: readonly BrokenAdapter[] = [
       }),
     rejectedBy: "the first listing is empty if no instance is registered",
     says: /yield an empty listing if no instance is registered/,
-    also: [
-      "a watch that began before the service existed reports its first instance",
-      "an unknown service has an empty listing",
-      "a subscription does not repeat an empty listing",
-    ],
+    also: 5,
   },
   {
     that: "fails for an unknown service",
@@ -105,7 +96,7 @@ export const listings: readonly BrokenAdapter[] = [
     make: reading((instance) => ({ ...instance, port: String(instance.port) })),
     rejectedBy: "every listed instance has a valid host and port",
     says: /port is "7001": give a whole number/,
-    also: 15,
+    also: 18,
   },
   {
     that: "lists duplicates",
@@ -127,29 +118,21 @@ export const listings: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "two ports of one host are listed as two instances",
     says: /tell instances apart by host and port.*without\.ports/,
-    also: ["instances without ids that share a host or a port are announced apart"],
+    also: 3,
   },
   {
     that: "loses ids",
     make: reading(({ id: _, ...rest }) => rest),
     rejectedBy: "listings contain the registered ids",
     says: /id "node-1" was listed as undefined/,
-    also: [
-      "other discoveries list the announced id and metadata",
-      "the announcement contains the instance as it is listed",
-    ],
+    also: 4,
   },
   {
     that: "loses metadata",
     make: reading(({ metadata: _, ...rest }) => rest),
     rejectedBy: "listings contain the registered metadata",
     says: /metadata zone="zone-1" was listed as undefined/,
-    also: [
-      "a watch reports each change of metadata",
-      "metadata with separators and digits are listed unchanged",
-      "a subscription yields a new listing when metadata change",
-      "other discoveries list the announced id and metadata",
-    ],
+    also: 6,
   },
   {
     that: "puts brackets around IPv6 addresses",
@@ -159,7 +142,7 @@ export const listings: readonly BrokenAdapter[] = [
     })),
     rejectedBy: "an IPv6 address is listed without brackets",
     says: /was listed as "\[fd00:77::1\]": leave brackets to formatEndpoint.*without\.ipv6/,
-    also: ["a removed IPv6 address is no longer listed", "an announced IPv6 address is listed unchanged"],
+    also: 4,
   },
   {
     that: "fails because of one malformed record",
@@ -173,11 +156,7 @@ export const listings: readonly BrokenAdapter[] = [
       })(options),
     rejectedBy: "a malformed record is skipped and the others are listed",
     says: /skip the malformed record and keep the others/,
-    also: [
-      "a subscription reports a malformed record",
-      "a lookup reports a malformed record",
-      "a subscription continues after a new malformed record",
-    ],
+    also: 5,
   },
   {
     that: "returns an empty listing if all records are malformed",
@@ -201,6 +180,6 @@ export const listings: readonly BrokenAdapter[] = [
       })(options),
     rejectedBy: "a subscription reports a malformed record",
     says: /subscribe reported nothing: pass a DiscoveryError of code MALFORMED_RECORD/,
-    also: ["a lookup reports a malformed record"],
+    also: 3,
   },
 ];

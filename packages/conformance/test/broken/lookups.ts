@@ -23,13 +23,7 @@ export const lookups: readonly BrokenAdapter[] = [
     make: looking((lookup) => async (request) => Object.freeze((await lookup(request)).slice(0, 2))),
     rejectedBy: "a lookup returns all registered instances",
     says: /lookup returned \{.*\} while \{.*\} were registered: read the whole answer/,
-    also: [
-      "a listing of more than 100 instances is complete",
-      "instances that are announced at the same time are all listed",
-      "instances without ids that share a host or a port are announced apart",
-      "lookup and subscribe return the same instances",
-      "one discovery can announce two instances",
-    ],
+    also: 7,
   },
   {
     that: "returns undefined instead of an empty listing",
@@ -39,11 +33,7 @@ export const lookups: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a lookup returns an empty listing if no instance is registered",
     says: /no instance was registered, but lookup returned undefined/,
-    also: [
-      "an unknown service has an empty listing",
-      "an announced instance is registered again after the registry lost it",
-      "an announcement is renewed again after an outage",
-    ],
+    also: 5,
   },
   {
     that: "caches lookups",
@@ -57,15 +47,7 @@ export const lookups: readonly BrokenAdapter[] = [
     }),
     rejectedBy: "a lookup does not return an outdated listing",
     says: /a second lookup returned .*: ask the registry each time/,
-    also: [
-      "an announced IPv6 address is listed unchanged",
-      "a lookup does not return an earlier listing during an outage",
-      "instances without ids that share a host or a port are announced apart",
-      "an announced instance is registered again after the registry lost it",
-      "an announcement is renewed again after an outage",
-      "a discovery that is first used during an outage works after it",
-      "an announcement is still renewed after the other uses of its discovery have ended",
-    ],
+    also: 9,
   },
   {
     that: "filters only subscriptions",
@@ -76,7 +58,7 @@ export const lookups: readonly BrokenAdapter[] = [
       ),
     rejectedBy: "lookup and subscribe return the same instances",
     says: /both must apply the same filter and parsing/,
-    also: ["a slow consumer receives the latest listing instead of a queue"],
+    also: 3,
   },
   {
     that: "ends subscriptions when a lookup ends",
@@ -97,7 +79,7 @@ export const lookups: readonly BrokenAdapter[] = [
     },
     rejectedBy: "a lookup does not affect a subscription",
     says: /a lookup must not release or replace what a subscription uses/,
-    also: ["an endpoint stays listed while one of its two records remains"],
+    also: 3,
   },
   {
     that: "does not check whether a lookup's signal is already aborted",
@@ -119,7 +101,7 @@ export const lookups: readonly BrokenAdapter[] = [
     ),
     rejectedBy: "a lookup that is aborted in flight rejects at once with the signal's reason",
     says: /rejected with Error \(The operation was aborted\), not the reason/,
-    also: ["a lookup whose signal is already aborted rejects with the signal's reason"],
+    also: 3,
   },
   {
     that: "does not abort a lookup before its time-out",

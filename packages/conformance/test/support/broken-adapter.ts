@@ -11,8 +11,11 @@ export interface BrokenAdapter {
   readonly rejectedBy: string;
   /** Matches the message. */
   readonly says: RegExp;
-  /** Other cases that inevitably fail, too; or their maximum number if there are many. */
-  readonly also?: readonly string[] | number;
+  /**
+   * How many other cases may fail, too. Default 2. The limit shows that the adapter has one bug, and is not broken
+   * altogether. Leave some room, so that a new case of the suite need not change it.
+   */
+  readonly also?: number;
 }
 
 /** Changes the listings of all subscriptions. Ends and failures stay the same. */
