@@ -54,7 +54,6 @@ class World {
   async leave(id: string): Promise<void> {
     const { machine, states } = this.part(id);
     this.choose(undefined, [id]);
-    machine.leave();
     await this.clock.until(() => machine.phase === "idle", 60_000, "that the instance has stopped");
     const others = () => this.parts.map((part) => part.id).filter((other) => other !== id);
     await this.clock.settle(states.handOver(() => ({ nodes: others(), isExpected: false })));
