@@ -3,8 +3,8 @@ import { carry, DistributedActor } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
-import { codeOf } from "../support/misbehaving-world.js";
-import { StoredWorld } from "../support/stored-world.js";
+import { codeOf } from "../../support/misbehaving-world.js";
+import { StoredWorld } from "../../support/stored-world.js";
 
 class Witness extends DistributedActor.with("see") {
   readonly #see: (value: unknown) => void;
