@@ -65,8 +65,8 @@ export function isTimeout(error: unknown): boolean {
 
 /** Whether an error of the store may pass soon, so that the request is worth repeating while its call waits. */
 export function isTransient(error: unknown): boolean {
-  // Treat it as an outage if the database has locked the record of the store's identity, or of a node's lease (its
-  // tenure). All loads need these records, whatever their key.
+  // Treat it as an outage if the database has locked the record of the store's identity, or of a node's tenure. All
+  // loads need these records, whatever their key.
   if (blameOf(error).locked.some((id) => /\/(~identity$|\$\/tenures$)/.test(Object(id).collection))) return true;
   return (isInterruption(error) || isReadOnly(error)) && !(error instanceof WrongStoreError);
 }

@@ -340,7 +340,7 @@ export class StoreQueue {
   readonly #judge: Judge = async (err, entries, idOf, begunAt) => {
     const works = () => {
       // After a timeout, take the store to work if another request has succeeded recently, such as a renewal of this
-      // node's lease. A test request would make callers wait for a second timeout.
+      // node's tenure. A test request would make callers wait for a second timeout.
       if (isTimeout(err)) return this.#workedAt > (begunAt + this.#node.clock.now()) / 2;
       return this.store.claim([], this.#request).then(
         () => true,

@@ -56,7 +56,7 @@ export interface Writer {
   readonly ownsEmptyRecord?: boolean;
   /**
    * Resolves when it is certain that no later instance of the actor has loaded the record. While the renewal of the
-   * node's lease is late, that is uncertain, and {@link ownsEmptyRecord} is false. The queue then waits for this,
+   * node's tenure is late, that is uncertain, and {@link ownsEmptyRecord} is false. The queue then waits for this,
    * instead of failing the write.
    */
   owned?(): Promise<void>;

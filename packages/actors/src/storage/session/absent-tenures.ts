@@ -5,20 +5,18 @@ import type { OtherTenures } from "./other-tenures.js";
 import { nodeIdOf } from "./tenure-records.js";
 
 /**
- * How often this node checks whether the session leases of missing nodes can be revoked, in milliseconds. Most checks
- * make no request.
+ * How often this node checks whether the tenures of missing nodes can be revoked, in milliseconds. Most checks make no
+ * request.
  */
 const REVIEW_MS = 200;
 /**
- * How many times this node checks whether the session lease of a node that is gone has expired. If the lease is still
- * being renewed after that, this node leaves it alone.
+ * How many times this node checks whether the tenure of a node that is gone has expired. If the tenure is still being
+ * renewed after that, this node leaves it alone.
  */
 const MAX_ATTEMPTS = 5;
 
 interface Followed {
-  /**
-   * When this node next tries to revoke the session lease of a missing node, provided that the node is gone by then.
-   */
+  /** When this node next tries to revoke the tenure of a missing node, provided that the node is gone by then. */
   dueAt: number;
   attempts: number;
 }
@@ -30,8 +28,8 @@ export interface AbsentTenuresContext {
 
 /**
  * Shortens the takeover after a crash. While the cluster is still downing a missing (absent) node, this class already
- * waits for the expiry of that node's tenure (session lease), and revokes it when the node is down. So the next owner
- * of a shard does not wait for the tenure again, even if it has never seen the node.
+ * waits for the expiry of that node's tenure, and revokes it when the node is down. So the next owner of a shard does
+ * not wait for the tenure again, even if it has never seen the node.
  *
  * A tenure is followed until its node is back, or its record is gone. It is left alone if it is still being renewed, or
  * the node may go on as another cluster.
@@ -80,8 +78,8 @@ export class AbsentTenures {
   }
 
   /**
-   * Sorts the session leases of missing nodes into those to watch (`absent`) and those to revoke now (`gone`). Stops
-   * following the nodes that are back, and the nodes that may go on as another cluster.
+   * Sorts the tenures of missing nodes into those to watch (`absent`) and those to revoke now (`gone`). Stops following
+   * the nodes that are back, and the nodes that may go on as another cluster.
    */
   #sort(now: number): { absent: string[]; gone: string[] } {
     const { guard, self, standing } = this.#context.node;

@@ -6,7 +6,7 @@
  *
  * The left side is when the holder of the shard's lock stops beginning calls and releasing outputs. The right side is
  * when another node may take the lock, and load the records. Each node measures on its own clock, so only durations
- * matter. A tenure is a session lease: one record that a node renews, and that all locks of the node name.
+ * matter. `tenure.ts` defines *tenure* and *term*.
  *
  * The race: a holder is paused or cut off, and a successor loads one of its records and changes it. The record's
  * version fences the writes of the holder. But a read makes no request, so the holder would respond with the old state.
@@ -46,60 +46,55 @@
  *    not know that its record is gone. See `OtherTenures`.
  */
 
-/** The time between two renewals of a node's session lease, which keeps its shard locks valid. In milliseconds. */
+/** The time between two renewals of a node's tenure, which keeps its shard locks valid. In milliseconds. */
 export const RENEW_MS = 600;
 /**
- * The least and the most time for which one renewal of the session lease lets a node act on its records, in
- * milliseconds. The time adapts to the store's latency.
+ * The least and the most time for which one renewal of the tenure lets a node act on its records, in milliseconds. The
+ * time adapts to the store's latency.
  */
 export const TRUST_MS = Object.freeze({ least: 850, most: 15_000 });
 
 /**
- * Before a node takes the locks of another node, it waits this many times as long as that node's lease is valid,
+ * Before a node takes the locks of another node, it waits this many times as long as that node's tenure is valid,
  * because the clocks of the two nodes may each be off by 1 %, or a little more.
  */
 export const DRIFT = 1.04;
 
 /**
- * The least wait before a node revokes the session lease of a member, or of another node that was seen to renew it, in
+ * The least wait before a node revokes the tenure of a member, or of another node that was seen to renew it, in
  * milliseconds. Such a node is more likely to be busy than dead. There is no wait if the member reports that it has
- * given the lease up.
+ * given the tenure up.
  */
 export const BUSY_MS = 5_000;
 
-/**
- * What a node knows of the session lease of another node, to compute when it may revoke that lease and take the locks.
- */
+/** What a node knows of the tenure of another node, to compute when it may revoke that tenure and take the locks. */
 export interface ViewOfSuccessor {
   readonly record: { readonly trustMs: number };
   /**
-   * When this node first saw the latest renewal of the lease, on its own clock. The wait for the expiry counts from
+   * When this node first saw the latest renewal of the tenure, on its own clock. The wait for the expiry counts from
    * then.
    */
   readonly since: number;
   /**
-   * Whether the lease's node was no member of this cluster when this node needed one of its shards. Such a node is
-   * probably dead, so this node waits only for the expiry of the lease, and not for `BUSY_MS`.
+   * Whether the tenure's node was no member of this cluster when this node needed one of its shards. Such a node is
+   * probably dead, so this node waits only for the expiry of the tenure, and not for `BUSY_MS`.
    */
   readonly isForeign: boolean;
   /**
-   * Whether the lease was renewed between two reads while its node was no member, which shows that the node runs in
+   * Whether the tenure was renewed between two reads while its node was no member, which shows that the node runs in
    * another cluster.
    */
   readonly isRival: boolean;
 }
 
 /**
- * Until when a node may act on the records of its locked shards, after the store has confirmed a renewal of its session
- * lease.
+ * Until when a node may act on the records of its locked shards, after the store has confirmed a renewal of its tenure.
  */
 export function trustedUntil(sentAt: number, trustMs: number): number {
   return sentAt + trustMs;
 }
 
-/**
- * From when a node may revoke another node's session lease and take its locks, if the lease is not renewed until then.
- */
+/** From when a node may revoke another node's tenure and take its locks, if the tenure is not renewed until then. */
 export function revocableAt({ isForeign, isRival, record, since }: ViewOfSuccessor): number {
   return since + Math.max(DRIFT * record.trustMs, isRival || !isForeign ? BUSY_MS : 0);
 }

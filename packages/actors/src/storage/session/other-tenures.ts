@@ -4,26 +4,23 @@ import { BUSY_MS, DRIFT, promiseEndsAt, RENEW_MS, revocableAt, type ViewOfSucces
 import { type EndedTerm, type Holder, nodeIdOf, type Records, type TenureRecord } from "./tenure-records.js";
 
 /**
- * The most session leases of other nodes that each map of `OtherTenures` remembers. It bounds the memory as nodes come
- * and go.
+ * The most tenures of other nodes that each map of `OtherTenures` remembers. It bounds the memory as nodes come and go.
  */
 const REMEMBERED = 2_000;
 /**
- * The most shards that another cluster can ask of a node at a time. It bounds the size of that node's lease record,
+ * The most shards that another cluster can ask of a node at a time. It bounds the size of that node's tenure record,
  * which lists them.
  */
 const MAX_ASKED = 5_000;
 
-/**
- * What this node has last read in the session lease of another node, and when. It tells when the lease may be revoked.
- */
+/** What this node has last read in the tenure of another node, and when. It tells when the tenure may be revoked. */
 interface Sighting extends ViewOfSuccessor {
   readonly record: TenureRecord;
   readonly readAt: number;
 }
 
 /**
- * Whether the node that a shard's lock names still holds the lock. With `over`, the lease under which it took the lock
+ * Whether the node that a shard's lock names still holds the lock. With `over`, the tenure under which it took the lock
  * has ended, and this node may take the lock.
  */
 export type Standing =
@@ -34,8 +31,8 @@ export type Standing =
    */
   | { readonly kind: "unknown"; readonly node: string; readonly expiresAt: number }
   /**
-   * The holder is a running node of another cluster: it renews its session lease. `side` is the number of members that
-   * it reaches, which decides which cluster gets the shard.
+   * The holder is a running node of another cluster: it renews its tenure. `side` is the number of members that it
+   * reaches, which decides which cluster gets the shard.
    */
   | { readonly kind: "rival"; readonly node: string; readonly side: number };
 
@@ -51,26 +48,24 @@ export interface OtherTenuresContext {
 }
 
 /**
- * Watches the tenures (session leases) of other nodes in one store, and revokes those that have expired, so that this
- * node can take their locks. `one-writer.ts` says when that is safe.
+ * Watches the tenures of other nodes in one store, and revokes those that have expired, so that this node can take
+ * their locks. `one-writer.ts` says when that is safe.
  */
 export class OtherTenures {
-  /**
-   * When this node last found that the session lease of another node had expired, as it does after a crash.
-   */
+  /** When this node last found that the tenure of another node had expired, as it does after a crash. */
   expiredAt = -Infinity;
   readonly #context: OtherTenuresContext;
   readonly #sightings = new Map<string, Sighting>();
   readonly #watchedAt = new Map<string, number>();
   /**
-   * For the session lease of each other node, the number of the period (term) that this node has last seen in it. It
-   * tells whether a lock dates from the holder's last period, so the entry stays when the lease is gone.
+   * For the tenure of each other node, the number of the term that this node has last seen in it. It tells whether a
+   * lock dates from the holder's last term, so the entry stays when the tenure is gone.
    */
   readonly #lastTerms = new Map<string, number>();
   readonly #ended = new Map<string, EndedTerm>();
   /**
-   * The session leases of former members that are known to be gone from the store, each with the period (term) that a
-   * lock has named. Further locks of that term can be judged without reading the lease again.
+   * The tenures of former members that are known to be gone from the store, each with the term that a lock has named.
+   * Further locks of that term can be judged without reading the tenure again.
    */
   readonly #gone = new Map<string, number>();
 
@@ -79,8 +74,8 @@ export class OtherTenures {
   }
 
   /**
-   * Reads the session leases of nodes whose shards may soon be needed, so that the wait for their expiry begins now.
-   * Skips a lease that was watched within `atMostEveryMs`. Rejects if the request fails.
+   * Reads the tenures of nodes whose shards may soon be needed, so that the wait for their expiry begins now. Skips a
+   * tenure that was watched within `atMostEveryMs`. Rejects if the request fails.
    */
   async watch(tenures: readonly string[], atMostEveryMs: number): Promise<void> {
     const due = tenures.filter((tenure) => this.#now() - (this.#watchedAt.get(tenure) ?? -Infinity) >= atMostEveryMs);
@@ -94,18 +89,15 @@ export class OtherTenures {
     }
   }
 
-  /**
-   * Notes that a member has given up its session lease, so that the lease can be revoked without waiting for its
-   * expiry.
-   */
+  /** Notes that a member has given up its tenure, so that the tenure can be revoked without waiting for its expiry. */
   noteEnded(ended: EndedTerm): void {
     if (this.#ended.size >= REMEMBERED) this.#ended.clear();
     this.#ended.set(ended.tenure, ended);
   }
 
   /**
-   * Makes the next {@link watch} read another node's session lease, however recent the last read is. Also forgets the
-   * period (term) that was last seen in the lease, which may be out of date.
+   * Makes the next {@link watch} read another node's tenure, however recent the last read is. Also forgets the term
+   * that was last seen in the tenure, which may be out of date.
    */
   unwatch(tenure: string): void {
     this.#watchedAt.delete(tenure);
@@ -113,19 +105,19 @@ export class OtherTenures {
   }
 
   /**
-   * Whether a lock dates from the period (term) of the session lease that its holder was in when it went missing. Only
-   * such a lock shows who has run the shard last. A node does not remove the locks of its earlier terms, so these can
-   * name a node that has long ceased to run the shard.
+   * Whether a lock dates from the term that its holder was in when it went missing. Only such a lock shows who has run
+   * the shard last. A node does not remove the locks of its earlier terms, so these can name a node that has long
+   * ceased to run the shard.
    */
   isLastTerm({ tenure, term }: Holder): boolean {
     return this.#lastTerms.get(tenure) === term;
   }
 
   /**
-   * Revokes the expired session leases of nodes that are gone, so that their shards can be locked without a wait later.
-   * A revocation that is fenced is not repeated, because another node is usually doing the same.
+   * Revokes the expired tenures of nodes that are gone, so that their shards can be locked without a wait later. A
+   * revocation that is fenced is not repeated, because another node is usually doing the same.
    *
-   * @returns when each lease that is still valid expires. Leases of another cluster are left out
+   * @returns when each tenure that is still valid expires. Tenures of another cluster are left out
    */
   async retire(tenures: readonly string[]): Promise<Map<string, number>> {
     const seen = await this.#look(tenures.filter((tenure) => this.#sightings.get(tenure)?.isRival !== true));
@@ -139,8 +131,8 @@ export class OtherTenures {
   }
 
   /**
-   * Restarts the waits for the expiry of the other nodes' session leases. Called after a request of this node has
-   * failed, because the other nodes may not have been able to renew either.
+   * Restarts the waits for the expiry of the other nodes' tenures. Called after a request of this node has failed,
+   * because the other nodes may not have been able to renew either.
    */
   forget(): void {
     this.#sightings.clear();
@@ -148,10 +140,10 @@ export class OtherTenures {
   }
 
   /**
-   * Finds out whether the nodes that shard locks name still hold them: reads their session leases, and revokes those
-   * that have expired. The `holders` have to come from locks that were read before this call.
+   * Finds out whether the nodes that shard locks name still hold them: reads their tenures, and revokes those that have
+   * expired. The `holders` have to come from locks that were read before this call.
    *
-   * @returns a function that gives the result for one holder, and throws if the holder's lease cannot be read
+   * @returns a function that gives the result for one holder, and throws if the holder's tenure cannot be read
    */
   async judge(holders: readonly Holder[]): Promise<(holder: Holder, owner: string) => Standing> {
     const { records } = this.#context;
@@ -191,8 +183,8 @@ export class OtherTenures {
   }
 
   /**
-   * Asks a node of another cluster to give shards back, by writing their keys into the record of that node's session
-   * lease. The node finds them with its next renewal.
+   * Asks a node of another cluster to give shards back, by writing their keys into the record of that node's tenure.
+   * The node finds them with its next renewal.
    */
   async ask({ tenure, term }: Holder, shards: readonly string[]): Promise<void> {
     const { records } = this.#context;
@@ -217,8 +209,8 @@ export class OtherTenures {
   }
 
   /**
-   * When this node may read the session lease of another node again. If the store lacks `peek`, a read makes the
-   * holder's next renewal fail, so the holder must get the time for two requests between two reads.
+   * When this node may read the tenure of another node again. If the store lacks `peek`, a read makes the holder's next
+   * renewal fail, so the holder must get the time for two requests between two reads.
    */
   #nextReadAt({ isRival, readAt, record }: Sighting): number {
     return this.#context.records.canPeek ? -Infinity : readAt + (isRival ? BUSY_MS : DRIFT * record.trustMs);
@@ -256,7 +248,7 @@ export class OtherTenures {
 
   #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
-      // The lease under which the lock was taken is gone from the store. But a holder that cannot reach the store does
+      // The tenure under which the lock was taken is gone from the store. But a holder that cannot reach the store does
       // not know that, and may still serve reads because this node has promised to take no shard for a moment (see
       // `Witnesses`). Wait until that promise has run out.
       const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), owner));
@@ -268,10 +260,10 @@ export class OtherTenures {
   }
 
   /**
-   * Revokes the expired session leases of other nodes, so that their locks can be taken: removes each record unless it
-   * was renewed meanwhile. No later renewal of such a lease succeeds.
+   * Revokes the expired tenures of other nodes, so that their locks can be taken: removes each record unless it was
+   * renewed meanwhile. No later renewal of such a tenure succeeds.
    *
-   * @returns the keys of the leases whose records are gone
+   * @returns the keys of the tenures whose records are gone
    */
   async #revoke(expired: readonly (readonly [string, Sighting])[]): Promise<string[]> {
     if (expired.length === 0) return [];

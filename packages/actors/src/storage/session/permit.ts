@@ -2,15 +2,15 @@
  * Whether an actor may act on the record that it has loaded.
  *
  * - `valid`: no other node can have loaded the record, so calls may begin and outputs (results, messages) may leave.
- * - `waiting`: the renewal of the session lease is late, so that is not certain. Calls and outputs wait.
- * - `lost`: they have waited for too long, or the lease has ended. They fail.
+ * - `waiting`: the renewal of the tenure is late, so that is not certain. Calls and outputs wait.
+ * - `lost`: they have waited for too long, or the tenure has ended. They fail.
  */
 export type PermitState = "valid" | "waiting" | "lost";
 
 export interface PermitWaiter {
   /**
-   * Called when the wait for a late renewal of the session lease is over, so that the waiting calls and results can go
-   * on or fail.
+   * Called when the wait for a late renewal of the tenure is over, so that the waiting calls and results can go on or
+   * fail.
    */
   termChanged(): void;
 }
@@ -18,7 +18,7 @@ export interface PermitWaiter {
 /**
  * Tells an actor whether it may still act on the record that it has loaded, which it may while no other node can have
  * loaded that record. A valid permit means that the node has the right database, holds the lock of the shard, and has a
- * valid session lease. In an outage of the store, the other members can extend that lease.
+ * valid tenure. In an outage of the store, the other members can extend that tenure.
  */
 export interface Permit {
   state(): PermitState;
@@ -31,10 +31,10 @@ export interface Permit {
   readonly isOverdue: boolean;
   /**
    * Whether the actor has lost the right to act on its record for good, so that the record has to be loaded again. A
-   * permit that is only overdue becomes valid again with the next renewal of the session lease.
+   * permit that is only overdue becomes valid again with the next renewal of the tenure.
    */
   readonly isOver: boolean;
-  /** Registers a listener, which is called once when the wait for a late renewal of the session lease is over. */
+  /** Registers a listener, which is called once when the wait for a late renewal of the tenure is over. */
   wait(waiter: PermitWaiter): void;
 }
 

@@ -44,8 +44,8 @@ export interface LockOwner {
   /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
   openShards?(): readonly number[];
   /**
-   * Tells the type, singleton or job that this node has lost the lock of a shard, because its session lease has ended.
-   * The actors of the shard can send nothing any more.
+   * Tells the type, singleton or job that this node has lost the lock of a shard, because its tenure has ended. The
+   * actors of the shard can send nothing any more.
    */
   lost(shard: number): void;
   /**
@@ -75,8 +75,8 @@ export interface LockOwner {
    */
   readonly isBusy?: boolean;
   /**
-   * Whether the node has to renew its session lease even while no actor runs, so that it keeps its locks, as while a
-   * singleton restarts.
+   * Whether the node has to renew its tenure even while no actor runs, so that it keeps its locks, as while a singleton
+   * restarts.
    */
   readonly needsTenure?: boolean;
 }
@@ -86,7 +86,7 @@ export class ForeignLockError extends Error {}
 
 /**
  * An attempt to take over a shard's lock from a node that is down has failed. The lock is free, names another node, or
- * stems from an earlier period (term) of that node's session lease.
+ * stems from an earlier term of that node's tenure.
  */
 export class NotInheritedError extends Error {}
 
@@ -104,10 +104,7 @@ export interface LockWrite {
   readonly isApplied: Promise<boolean>;
 }
 
-/**
- * The wait of actors for the lock of one shard. It resolves with the period (term) of the session lease under which the
- * shard is locked.
- */
+/** The wait of actors for the lock of one shard. It resolves with the term under which the shard is locked. */
 interface PendingAcquire extends PromiseWithResolvers<Term> {
   readonly since: number;
   attempts: number;
@@ -146,8 +143,8 @@ export class ShardLock {
   /** Since when no actor has used the lock, so that it can be given back after a while. */
   #unusedSince = 0;
   /**
-   * The period (term) of the session lease under which this node holds the lock, so that actors may load. Undefined
-   * while the lock is not held, or is being given back.
+   * The term under which this node holds the lock, so that actors may load. Undefined while the lock is not held, or is
+   * being given back.
    */
   #term: Term | undefined;
   /**
@@ -237,9 +234,8 @@ export class ShardLock {
   }
 
   /**
-   * Counts an actor as a user of the shard's lock, and begins to acquire the lock if necessary. Returns the period
-   * (term) of the session lease under which the shard is locked. Throws, and counts no user, while the shard is left to
-   * another cluster.
+   * Counts an actor as a user of the shard's lock, and begins to acquire the lock if necessary. Returns the term under
+   * which the shard is locked. Throws, and counts no user, while the shard is left to another cluster.
    *
    * @param owner may be another object than before, if the type was hosted again
    * @param isFrom for a takeover from a node that is down: the wait fails unless the lock names a holder that this
@@ -251,8 +247,8 @@ export class ShardLock {
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
-    // Check `isOver`, too, because a term of the session lease can end before `termEnded` is called here, as after a
-    // restore of the database.
+    // Check `isOver`, too, because a term can end before `termEnded` is called here, as after a restore of the
+    // database.
     if (this.#term?.isOver === false) return this.#term;
     if (this.#pending === undefined) this.#onDue(this);
     this.#pending ??= { ...Promise.withResolvers<Term>(), since: now, attempts: 0, onWrite: [] };
@@ -370,8 +366,8 @@ export class ShardLock {
 
   /**
    * Called when this node need not remove the lock's record any more: the record is gone, names another node, or is
-   * void because the term of the session lease has ended. If another cluster has asked for the shard, that cluster now
-   * gets `ABSTAIN_MS` to take it.
+   * void because its term has ended. If another cluster has asked for the shard, that cluster now gets `ABSTAIN_MS` to
+   * take it.
    */
   released(): void {
     this.#mayBeStored = false;

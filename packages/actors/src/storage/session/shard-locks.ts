@@ -30,7 +30,7 @@ const AGAIN_MS = { first: 10, most: 250 };
 const LEAST_AT_ONCE = 64;
 /**
  * The most attempts in flight for the shard locks that actors wait for. Each other lane has one at a time. It is low,
- * because a store may have only a few connections for both the locks and the renewals of the session lease.
+ * because a store may have only a few connections for both the locks and the renewals of the tenure.
  */
 const OVERLAPPING = 2;
 /**
@@ -51,9 +51,9 @@ export interface ShardLocksContext {
    */
   readonly mayHaveRival: () => boolean;
   /**
-   * Whether this node is leaving, and may skip the release of single locks, because the end of its session lease frees
-   * them all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster
-   * may exist.
+   * Whether this node is leaving, and may skip the release of single locks, because the end of its tenure frees them
+   * all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster may
+   * exist.
    */
   readonly isLeaving: () => boolean;
   /**
@@ -81,8 +81,8 @@ export interface InheritedLock {
  */
 export class ShardLocks {
   /**
-   * The number of actors that run or load under any of the locks. While there are any, the node renews its session
-   * lease, which keeps the locks valid.
+   * The number of actors that run or load under any of the locks. While there are any, the node renews its tenure,
+   * which keeps the locks valid.
    */
   users = 0;
   readonly #context: ShardLocksContext;
@@ -130,7 +130,7 @@ export class ShardLocks {
    * or until the returned term ends.
    *
    * @param onWrite may be called when the commit of the lock has been sent, so that the load can begin early
-   * @returns the period (term) of the session lease under which the shard is locked. Its renewal may be late
+   * @returns the term under which the shard is locked. Its renewal may be late
    */
   async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const lock = this.#lockOf(owner, shard);
@@ -231,10 +231,7 @@ export class ShardLocks {
     for (const key of keys) this.#locks.get(key)?.vacate();
   }
 
-  /**
-   * Drops all shard locks when a period (term) of this node's session lease has ended, because they were valid only in
-   * it.
-   */
+  /** Drops all shard locks when a term of this node's tenure has ended, because they were valid only in it. */
   ended(): void {
     this.#ahead.reset();
     for (const lock of [...this.#locks.values()]) lock.termEnded();
@@ -293,9 +290,9 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    // A node that leaves need not remove its locks one by one, because the end of its session lease frees them all with
-    // one write. If the locks fit in one request, it still removes them once no actor runs, which saves their next
-    // owners a read of the lease.
+    // A node that leaves need not remove its locks one by one, because the end of its tenure frees them all with one
+    // write. If the locks fit in one request, it still removes them once no actor runs, which saves their next owners a
+    // read of the tenure.
     const hasMany = this.#locks.size > BATCH_ENTRIES;
     const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
@@ -394,9 +391,9 @@ export class ShardLocks {
       else {
         const againAt = now + spread * Math.max(delayMs, now - begunAt);
         const expiresAt = expiries.get(lock) ?? Infinity;
-        // Try again when the holder's session lease expires, at the latest. If the lease had expired before this
-        // attempt, this node has failed to revoke it, usually because another node was revoking it at the same time.
-        // The lock is probably free then, so try again soon.
+        // Try again when the holder's tenure expires, at the latest. If the tenure had expired before this attempt,
+        // this node has failed to revoke it, usually because another node was revoking it at the same time. The lock is
+        // probably free then, so try again soon.
         this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
       }
     }
@@ -472,12 +469,12 @@ export class ShardLocks {
   /**
    * Makes one attempt to lock shards: loads their locks, checks the holders, and writes this node into the free locks.
    *
-   * @param expiries is filled with the times at which the session leases of the remaining holders can be revoked
+   * @param expiries is filled with the times at which the tenures of the remaining holders can be revoked
    */
   async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>): Promise<void> {
     const { others, records, tenure } = this.#context;
-    // Make sure first that this node's session lease is stored and valid. If a lock named a lease that is not stored
-    // yet, another node would think that the lease has ended, and take the lock.
+    // Make sure first that this node's tenure is stored and valid. If a lock named a tenure that is not stored yet,
+    // another node would think that the tenure has ended, and take the lock.
     const term = await tenure.trusted();
     for (const lock of locks) lock.beginRequest();
     const sentAt = this.#now();

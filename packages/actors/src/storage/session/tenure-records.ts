@@ -1,19 +1,19 @@
 import type { RecordId, StoredRecord, WriteResult } from "@rollcall/core/store";
 import type { StoreQueue } from "../io/store-queue.js";
 
-/** The version of the stored format of session leases and shard locks; see docs/reference/stored-form.md. */
+/** The version of the stored format of tenures and shard locks; see docs/reference/stored-form.md. */
 const FORMAT = 1;
 
 /**
- * Names the node that holds a shard's lock. `tenure` is the key of the record of that node's session lease. `term`
- * numbers one uninterrupted period of that lease, and never repeats for the key.
+ * Names the node that holds a shard's lock. `tenure` is the key under which that node's tenure is stored. `term` is the
+ * number of the term in which the lock was taken, and never repeats for the key.
  */
 export interface Holder {
   readonly tenure: string;
   readonly term: number;
 }
 
-/** The stored form of a tenure (session lease): the record that a node renews to keep all its locks valid. */
+/** The stored form of a tenure. */
 export interface TenureRecord {
   /** The address of the node, for logs and error messages. */
   readonly node: string;
@@ -22,7 +22,7 @@ export interface TenureRecord {
   readonly beat: number;
   /**
    * How long this renewal is valid from when it was sent, in milliseconds. Other nodes wait at least so long before
-   * they revoke the lease.
+   * they revoke the tenure.
    */
   readonly trustMs: number;
   /**
@@ -30,16 +30,16 @@ export interface TenureRecord {
    */
   readonly side: number;
   /**
-   * The keys of the shards that another cluster wants from the holder of this lease. The holder finds them when it
+   * The keys of the shards that another cluster wants from the holder of this tenure. The holder finds them when it
    * renews, and gives them up.
    */
   readonly asked?: readonly string[];
 }
 
 /**
- * The notice that a node has given up its session lease without a request to the store, because its event loop is
- * blocked nearly all the time. The node sends this to the members, so that they can revoke the lease at once. No
- * renewal of that `term` has a higher `beat`.
+ * The notice that a node has given up its tenure without a request to the store, because its event loop is blocked
+ * nearly all the time. The node sends this to the members, so that they can revoke the tenure at once. No renewal of
+ * that `term` has a higher `beat`.
  */
 export interface EndedTerm extends Holder {
   readonly beat: number;
@@ -62,8 +62,8 @@ export interface Change {
 }
 
 /**
- * Reads and writes one internal collection of the store: the session leases (tenures) of nodes, or the locks of shards.
- * The names of both collections contain `$/`, which no name of a type does.
+ * Reads and writes one internal collection of the store: the tenures of nodes, or the locks of shards. The names of
+ * both collections contain `$/`, which no name of a type does.
  */
 export class Records<Content extends TenureRecord | ShardRecord> {
   readonly #requests: StoreQueue;
@@ -96,7 +96,7 @@ export class Records<Content extends TenureRecord | ShardRecord> {
     return this.#requests.canPeek;
   }
 
-  /** Why a renewal of the session lease has not succeeded, as part of a sentence for an error message. */
+  /** Why a renewal of the tenure has not succeeded, as part of a sentence for an error message. */
   get whyLate(): string {
     return this.#requests.problem ?? `${this.#requests.name} does not respond`;
   }
@@ -149,7 +149,7 @@ export class Records<Content extends TenureRecord | ShardRecord> {
   }
 
   /**
-   * Parses the stored state of a session lease or a shard lock. Undefined if the record has no state.
+   * Parses the stored state of a tenure or a shard lock. Undefined if the record has no state.
    *
    * @throws Error if the state is damaged, or of a later release
    */
@@ -171,8 +171,8 @@ export class Records<Content extends TenureRecord | ShardRecord> {
 }
 
 /**
- * The id of the node to which a session lease (tenure) belongs. The key of a lease is that id, followed by `/1`, `/2`
- * and so on for the node's further store objects.
+ * The id of the node to which a tenure belongs. The key of a tenure is that id, followed by `/1`, `/2` and so on for
+ * the node's further store objects.
  */
 export function nodeIdOf(tenure: string): string {
   return tenure.replace(/\/\d+$/, "");

@@ -8,14 +8,13 @@ import type { EndedTerm, Records, TenureRecord } from "./tenure-records.js";
 import { Term } from "./term.js";
 
 /**
- * How soon the session lease is renewed again after a first failure, or while actors wait for the lease. In
- * milliseconds from the start of the last attempt. A renewal that was fenced, or confirmed too late, can be repeated
- * sooner.
+ * How soon the tenure is renewed again after a first failure, or while actors wait for the tenure. In milliseconds from
+ * the start of the last attempt. A renewal that was fenced, or confirmed too late, can be repeated sooner.
  */
 const RETRY_MS = 20;
 /**
- * After so many renewals of the session lease in a row were fenced (rejected for an old version), the actors that wait
- * for a shard lock fail, instead of waiting for ever.
+ * After so many renewals of the tenure in a row were fenced (rejected for an old version), the actors that wait for a
+ * shard lock fail, instead of waiting for ever.
  */
 const MAX_CONFLICTS = 10;
 /**
@@ -29,28 +28,29 @@ export interface TenureContext {
   readonly records: Records<TenureRecord>;
   readonly key: string;
   /**
-   * Whether the node needs its session lease now, as when stored actors run. Otherwise the lease is removed instead of
+   * Whether the node needs its tenure now, as when stored actors run. Otherwise the tenure is removed instead of
    * renewed.
    */
   readonly isNeeded: () => boolean;
   /**
-   * Called when a period (term) of the session lease has ended, so that all shard locks that were taken in it are void.
+   * Called when a term of the tenure has ended, so that all shard locks that were taken in it are void.
    *
-   * @param isLost whether the lease was gone from the store, as when another node has revoked it after its expiry
+   * @param isLost whether the tenure was gone from the store, as when another node has revoked it after its expiry
    */
   readonly onEnd: (isLost: boolean) => void;
   /** Called when a renewal finds that another cluster asks this node to give up these shards. */
   readonly onAsked: (shards: readonly string[]) => void;
-  /**
-   * Called when the store becomes unavailable to this node: the renewals of its session lease fail, or get no response.
-   */
+  /** Called when the store becomes unavailable to this node: the renewals of its tenure fail, or get no response. */
   readonly onUnavailable: () => void;
 }
 
 /**
- * The tenure (session lease) of this node in one store: one record that keeps all shard locks of the node valid. The
- * node renews the record for as long as it needs it, and removes it afterwards. The renewals also tell whether the
- * store works for this node.
+ * Keeps the tenure of this node in one store. A *tenure* is a session lease: one record in the store, which the node
+ * renews, and which all shard locks of the node name. So one renewal keeps all those locks valid. A *term* is one
+ * uninterrupted period of a tenure, and a lock is valid only in the term in which it was taken.
+ *
+ * The node renews its tenure for as long as it needs it, and removes the record afterwards. The renewals also tell
+ * whether the store works for this node.
  *
  * While a renewal is late, calls and outputs wait for up to 90 % of `settings.actors.callTimeoutMs`. Then a call that
  * has not begun fails with `STORE_UNAVAILABLE`, and a call whose method has run fails with `NOT_CONFIRMED`. A node that
@@ -61,8 +61,8 @@ export interface TenureContext {
 export class Tenure {
   term: Term | undefined;
   /**
-   * Whether the store counts as unavailable to this node: two renewals of the session lease in a row have failed, or a
-   * request for the lease has taken longer than a renewal is valid. False again when a renewal gets a response.
+   * Whether the store counts as unavailable to this node: two renewals of the tenure in a row have failed, or a request
+   * for the tenure has taken longer than a renewal is valid. False again when a renewal gets a response.
    */
   isUnavailable = false;
   /**
@@ -75,18 +75,18 @@ export class Tenure {
    * renewals, in milliseconds.
    */
   latencyMs = 0;
-  /** When the last renewal of the session lease succeeded, and so showed that this node reaches the store. */
+  /** When the last renewal of the tenure succeeded, and so showed that this node reaches the store. */
   workedAt = -Infinity;
   /**
    * Since when all renewals have succeeded. A node that has given its keys away takes them back only after the store
-   * has worked for a while. Infinite after a failure, and while the node has no lease.
+   * has worked for a while. Infinite after a failure, and while the node has no tenure.
    */
   worksSince = Infinity;
   readonly #context: TenureContext;
   readonly #next: DeadlineTimer;
   readonly #late: DeadlineTimer;
   /**
-   * The version of the lease's record in the store, which the next renewal expects. Undefined if it is unknown, as
+   * The version of the tenure's record in the store, which the next renewal expects. Undefined if it is unknown, as
    * after a request has failed or was fenced: the record has to be loaded first then.
    */
   #version: number | undefined;
@@ -95,7 +95,7 @@ export class Tenure {
   #confirmedBeat = 0;
   /**
    * Whether this node has given up its shard locks, as after a rollback of the store. The next renewal then begins a
-   * new period (term) of the lease, even if the stored record still has the old one.
+   * new term of the tenure, even if the stored record still has the old one.
    */
   #isVoid = false;
   #trustMs: number = TRUST_MS.least;
@@ -111,7 +111,7 @@ export class Tenure {
   #awaited: PromiseWithResolvers<Term> | undefined;
   #neededUntil = -Infinity;
   /**
-   * Whether the latest request for the lease has missed its deadline. That normally makes the store count as
+   * Whether the latest request for the tenure has missed its deadline. That normally makes the store count as
    * unavailable. If the process was paused, the request gets a second deadline, but no third.
    */
   #hasPaused = false;
@@ -137,7 +137,7 @@ export class Tenure {
   }
 
   /**
-   * Whether the store is slow for this node: the latest request for the lease was late, or the last renewal has taken
+   * Whether the store is slow for this node: the latest request for the tenure was late, or the last renewal has taken
    * longer than the time between two renewals. It helps to decide whether a node with a blocked event loop gives up its
    * keys.
    */
@@ -155,8 +155,8 @@ export class Tenure {
   }
 
   /**
-   * Resolves with the present period (term) of the session lease as soon as the lease is valid, so that shards can be
-   * locked under it. Begins or renews the lease if necessary, and rejects if that attempt fails.
+   * Resolves with the present term as soon as the tenure is valid, so that shards can be locked under it. Begins or
+   * renews the tenure if necessary, and rejects if that attempt fails.
    */
   trusted(): Promise<Term> {
     if (this.term?.isTrusted() === true) return Promise.resolve(this.term);
@@ -166,15 +166,15 @@ export class Tenure {
     return this.#awaited.promise;
   }
 
-  /** Keeps renewing the session lease for `forMs` even if no actor needs it, to learn whether the store works. */
+  /** Keeps renewing the tenure for `forMs` even if no actor needs it, to learn whether the store works. */
   probe(forMs: number): void {
     this.#neededUntil = Math.max(this.#neededUntil, this.#context.node.clock.now() + forMs);
     if (this.#attempt === undefined) this.#next.ringBy(this.#attemptAt + RENEW_MS);
   }
 
   /**
-   * Removes the session lease from the store now unless the node needs it, so that the next owners of the node's shards
-   * do not wait for its expiry.
+   * Removes the tenure from the store now unless the node needs it, so that the next owners of the node's shards do not
+   * wait for its expiry.
    */
   async endIfUnused(): Promise<void> {
     await this.#attempt;
@@ -186,9 +186,9 @@ export class Tenure {
   }
 
   /**
-   * Ends the present period (term) of the session lease, which voids all shard locks of this node. A later renewal
-   * begins a new term. Needed after a rollback of the store, for example, because the records of locks and actors may
-   * not be what this node has written.
+   * Ends the present term of the tenure, which voids all shard locks of this node. A later renewal begins a new term.
+   * Needed after a rollback of the store, for example, because the records of locks and actors may not be what this
+   * node has written.
    */
   restart(): void {
     this.#isVoid = true;
@@ -197,8 +197,8 @@ export class Tenure {
   }
 
   /**
-   * Gives up the session lease, and with it all shard locks, at once and without a request to the store. Returns what
-   * the members have to know to revoke the lease before it expires.
+   * Gives up the tenure, and with it all shard locks, at once and without a request to the store. Returns what the
+   * members have to know to revoke the tenure before it expires.
    */
   resign(): EndedTerm | undefined {
     this.restart();
@@ -229,7 +229,7 @@ export class Tenure {
   }
 
   /**
-   * Makes one attempt to renew the session lease, which keeps the shard locks of this node valid.
+   * Makes one attempt to renew the tenure, which keeps the shard locks of this node valid.
    *
    * @returns the time from the start of this attempt to the start of the next one, in milliseconds
    */
@@ -254,8 +254,8 @@ export class Tenure {
       this.#awaited = undefined;
       return RENEW_MS;
     } catch (error) {
-      // `StoreQueue` has logged and counted a failed request. An unreadable lease record ends up here, too, and is not
-      // logged: only the actors that wait for the lease get that error.
+      // `StoreQueue` has logged and counted a failed request. An unreadable tenure record ends up here, too, and is not
+      // logged: only the actors that wait for the tenure get that error.
       this.#reject(error);
       this.worksSince = Infinity;
       if (++this.#failures === 1) return RETRY_MS;
@@ -265,8 +265,8 @@ export class Tenure {
   }
 
   /**
-   * Loads the record of the session lease to learn what has happened to it: whether it was revoked or rolled back, or
-   * another cluster asks for shards.
+   * Loads the record of the tenure to learn what has happened to it: whether it was revoked or rolled back, or another
+   * cluster asks for shards.
    *
    * @returns the version for the next renewal
    */
@@ -286,7 +286,7 @@ export class Tenure {
   }
 
   /**
-   * Writes one renewal of the session lease. If the store confirms it, the node may act on its records for longer.
+   * Writes one renewal of the tenure. If the store confirms it, the node may act on its records for longer.
    *
    * @returns the renewed term. Undefined if the write was fenced
    */
@@ -320,8 +320,7 @@ export class Tenure {
   }
 
   /**
-   * Gives up the session lease, which frees all shard locks, and removes its record. If the removal fails, the record
-   * expires.
+   * Gives up the tenure, which frees all shard locks, and removes its record. If the removal fails, the record expires.
    */
   async #remove(): Promise<number> {
     const { key, records } = this.#context;

@@ -3,8 +3,8 @@ import { DeadlineTimer } from "@rollcall/core/internal";
 import type { PermitState, PermitWaiter } from "./permit.js";
 
 /**
- * One uninterrupted period of a node's tenure (session lease). It is also the permit of all records that were opened in
- * that period: while a term is trusted, no other node loads a record in the shards that were locked under it.
+ * The present or a past term of this node's tenure. It is also the permit of all records that were opened in that term:
+ * while a term is trusted, no other node loads a record in the shards that were locked under it.
  */
 export class Term {
   readonly number: number;
@@ -17,8 +17,7 @@ export class Term {
   #trustedUntil = -Infinity;
 
   /**
-   * Begins a new period of the session lease. Actors may not act under it until {@link trustUntil} reports a confirmed
-   * renewal.
+   * Begins a new term. Actors may not act under it until {@link trustUntil} reports a confirmed renewal.
    *
    * @param patienceMs how long calls and outputs wait for a late renewal before they fail
    */
@@ -35,30 +34,27 @@ export class Term {
   }
 
   /**
-   * Whether calls and their results should fail instead of waiting for a renewal of the session lease: they have waited
-   * for too long, or the term has ended. Only meaningful while {@link isTrusted} is false.
+   * Whether calls and their results should fail instead of waiting for a renewal of the tenure: they have waited for
+   * too long, or the term has ended. Only meaningful while {@link isTrusted} is false.
    */
   get isOverdue(): boolean {
     return this.#phase !== "current";
   }
 
-  /** Why the renewal of the session lease is late, as part of a sentence for an error message. */
+  /** Why the renewal of the tenure is late, as part of a sentence for an error message. */
   get reason(): string {
     return this.#whyLate();
   }
 
-  /**
-   * Whether the actors that were loaded in this period of the session lease may act, have to wait for a renewal, or
-   * have to fail.
-   */
+  /** Whether the actors that were loaded in this term may act, have to wait for a renewal, or have to fail. */
   state(): PermitState {
     if (this.isTrusted()) return "valid";
     return this.isOverdue ? "lost" : "waiting";
   }
 
   /**
-   * Whether the last renewal of the session lease is still valid, so that the node may act on the records that it has
-   * loaded. Reads the clock each time, so that the result is right after a pause of the process, too.
+   * Whether the last renewal of the tenure is still valid, so that the node may act on the records that it has loaded.
+   * Reads the clock each time, so that the result is right after a pause of the process, too.
    */
   isTrusted(): boolean {
     return this.#clock.now() < this.#trustedUntil;
@@ -70,8 +66,8 @@ export class Term {
   }
 
   /**
-   * Waits while a renewal of the session lease is late: until it is confirmed, the wait has taken too long, or the term
-   * has ended.
+   * Waits while a renewal of the tenure is late: until it is confirmed, the wait has taken too long, or the term has
+   * ended.
    *
    * @returns whether the node may act on its records
    */

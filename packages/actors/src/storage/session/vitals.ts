@@ -26,7 +26,7 @@ export interface Vitals {
    */
   readonly lackedMs: number;
   /**
-   * Since when all renewals of this node's session lease have succeeded, which shows for how long the store has worked.
+   * Since when all renewals of this node's tenure have succeeded, which shows for how long the store has worked.
    * Infinite while they fail.
    */
   readonly worksSince: number;

@@ -6,8 +6,8 @@ import type { Tenure } from "./tenure.js";
 const WARM_UP = { reads: 5, rounds: 2 };
 
 /**
- * Returns a function that prepares a slow store for the first calls: it writes this node's session lease, and makes the
- * store open its connections. Otherwise the calls would wait for a login, which takes several round trips.
+ * Returns a function that prepares a slow store for the first calls: it writes this node's tenure, and makes the store
+ * open its connections. Otherwise the calls would wait for a login, which takes several round trips.
  */
 export function warmUpOf(requests: StoreQueue, tenure: Tenure): (collection: string) => Promise<unknown> {
   let reading: Promise<unknown> | undefined;

@@ -80,7 +80,7 @@ const highest = (marks: readonly Mark[]): Mark =>
  * creates (`identity-record.ts`), and the node refuses the store unless it is the database that it has found at first.
  * The only exception is a change to the database of the other hosts. To notice a rollback, the node remembers some
  * versions that the store has confirmed (*marks*), and the records that it has created (`NewRecords`). It compares them
- * with the store after failures and after renewals of its lease, and restarts the stored actors if a write is lost.
+ * with the store after failures and after renewals of its tenure, and restarts the stored actors if a write is lost.
  *
  * What has to stay true: each fencing load (one that raises the versions of its records) includes a copy of the
  * identity, so nothing is loaded from another database. A commit needs no check, because it depends on the version from
@@ -132,14 +132,14 @@ export class IdentifiedStore implements Store {
   #copy: Mark | undefined;
   /**
    * The latest versions that the store has confirmed: of the last write of an actor, of the last write of this node's
-   * lease or of a shard's lock (`own`), and of the last load of an actor. A lower version later shows that the store
+   * tenure or of a shard's lock (`own`), and of the last load of an actor. A lower version later shows that the store
    * has lost writes.
    */
   #written: { actor?: Mark; own?: Mark; loaded?: Mark } = {};
   readonly #created = new NewRecords();
   /**
    * The confirmed writes of actors that a failover may have lost since. They are checked after the next renewal of this
-   * node's lease in the store.
+   * node's tenure in the store.
    */
   #unchecked: Mark[] = [];
   #actorWrittenAt = -Infinity;
@@ -344,8 +344,8 @@ export class IdentifiedStore implements Store {
   }
 
   /**
-   * Looks for writes of actors that the store has lost between two renewals of this node's lease (its tenure). A loss
-   * that includes a renewal needs no such check, because the next renewal then fails with a version conflict.
+   * Looks for writes of actors that the store has lost between two renewals of this node's tenure. A loss that includes
+   * a renewal needs no such check, because the next renewal then fails with a version conflict.
    */
   async #check(
     marks: readonly Mark[],
@@ -357,8 +357,8 @@ export class IdentifiedStore implements Store {
       this.#unchecked = this.#unchecked.filter((mark) => !marks.includes(mark));
       this.#created.forget(created);
     } catch {
-      // The check for lost writes has failed, so these writes are checked after the next renewal of the lease. The next
-      // load checks, too, and reports the error.
+      // The check for lost writes has failed, so these writes are checked after the next renewal of the tenure. The
+      // next load checks, too, and reports the error.
     }
   }
 

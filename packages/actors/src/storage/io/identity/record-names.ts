@@ -10,7 +10,7 @@ export const idOf = ({ collection, key }: RecordId): RecordId => ({ collection, 
 
 /**
  * Whether a record is one of the small ones that Rollcall keeps for itself, and not the data of an actor: a node's
- * lease, a lock, or the identity of the store.
+ * tenure, a lock, or the identity of the store.
  */
 export const isInternal = ({ collection }: RecordId): boolean =>
   collection.endsWith("/~identity") || collection.includes("/$/");

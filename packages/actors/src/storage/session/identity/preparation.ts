@@ -2,7 +2,7 @@ import { detached } from "@rollcall/core/internal";
 
 /**
  * A store counts as slow if a new host has needed this long to identify it, in milliseconds. The host then also writes
- * its session lease before it takes keys, so that the first call does not wait for that.
+ * its tenure before it takes keys, so that the first call does not wait for that.
  */
 const SLOW_MS = 500;
 /**
@@ -17,16 +17,14 @@ export interface PreparationContext {
    * Meanwhile it leaves the keys to the hosts that already use the store.
    */
   readonly onPreparing: (isPreparing: boolean) => void;
-  /**
-   * Writes this node's session lease and opens connections, so that the first calls need not wait for that.
-   */
+  /** Writes this node's tenure and opens connections, so that the first calls need not wait for that. */
   readonly warmUp: () => Promise<unknown>;
 }
 
 /**
  * Keeps the keys of a type on their hosts until a new host can load them. Its first load needs about ten requests in a
- * row: to identify the database, to prove that it is no copy, and to begin the session lease. On a slow store, calls
- * cannot wait for so long.
+ * row: to identify the database, to prove that it is no copy, and to begin the tenure. On a slow store, calls cannot
+ * wait for so long.
  *
  * `/ready` does not wait for the preparation. A key that is loading for a call handles that call before it moves.
  */
@@ -53,7 +51,7 @@ export class Preparation {
 
   /**
    * Called when this node's store is known to be the database of the other hosts, so that the node can take keys. If
-   * the store is slow, the node first writes its session lease and opens connections.
+   * the store is slow, the node first writes its tenure and opens connections.
    */
   identified(now: number, isAlone: boolean): void {
     const isSlow = now >= this.#begunAt + SLOW_MS;

@@ -31,9 +31,8 @@ export interface StoreAgreementContext extends PreparationContext {
   readonly requests: StoreQueue;
   readonly proofs: StoreProofs;
   /**
-   * The key of this node's session lease in the store. It makes the name (`Tag`) unique under which the node first
-   * gossips its database. The node's id would not do: the node can have two store objects, of which one is a copy of
-   * the other.
+   * The key of this node's tenure in the store. It makes the name (`Tag`) unique under which the node first gossips its
+   * database. The node's id would not do: the node can have two store objects, of which one is a copy of the other.
    */
   readonly tenure: string;
   readonly owner: string;
