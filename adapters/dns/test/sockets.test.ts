@@ -1,6 +1,7 @@
 import { createSocket } from "node:dgram";
 import { createServer } from "node:net";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { VirtualClock } from "@rollcall/testkit";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { type DnsDiscoveryOptions, dnsDiscovery } from "../src/index.js";
 import { NameServer } from "./support/name-server.js";
 import { a, type ReceivedQuery, readQuery, respond, SERVFAIL, srv } from "./support/replies.js";
@@ -61,9 +62,8 @@ describe("on real sockets", () => {
     const gone = await serving(() => good);
     await gone.close();
     const server = await serving(() => good);
-    const began = performance.now();
-    expect(await lookup([gone, server], { retransmitMs: 2000 })).toEqual(found);
-    expect(performance.now() - began).toBeLessThan(1500);
+    // The clock stands still, so a lookup that waits for the time to retransmit never ends.
+    expect(await lookup([gone, server], { clock: new VirtualClock() })).toEqual(found);
     const refused = { code: "UNAVAILABLE", message: expect.stringMatching(/ECONNREFUSED.*its port is closed/) };
     await expect(lookup([gone])).rejects.toMatchObject(refused);
     await expect(lookup([gone], { preferTcp: true })).rejects.toMatchObject(refused);
@@ -164,11 +164,11 @@ describe("on real sockets", () => {
       const abort = new AbortController();
       const aborted = discovery.lookup({ signal: abort.signal });
       aborted.catch(() => {});
-      await vi.waitFor(() => expect(opened()).toBeGreaterThan(before));
+      await expect.poll(opened).toBeGreaterThan(before);
       abort.abort();
       await aborted.catch(() => {});
     }
     // The server closes its ends of the connections a moment later.
-    await vi.waitFor(() => expect(opened()).toBeLessThanOrEqual(before));
+    await expect.poll(opened).toBeLessThanOrEqual(before);
   });
 });

@@ -7,20 +7,27 @@ import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { codeOf } from "./support/ask.js";
 
+/** Serves the management of a system in a server of its own. */
+async function serve(system: ClusterSystem) {
+  const server = createServer(managementHandler(system, { requireToken: false })).listen(0, "127.0.0.1");
+  onTestFinished(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  await once(server, "listening");
+  return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
 /** A node that is up alone, in a server of its own. */
 async function startServed() {
   const system = await ClusterSystem.start("orders", (settings) => {
     settings.node.port = 0;
     settings.leadership.minimumMembers = 1;
   });
-  const server = createServer(managementHandler(system, { requireToken: false })).listen(0, "127.0.0.1");
-  onTestFinished(async () => {
-    server.closeAllConnections();
-    server.close();
-    await system.shutdown();
-  });
-  await Promise.all([once(server, "listening"), system.cluster.joined()]);
-  return { system, server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  onTestFinished(async () => void (await system.shutdown()));
+  const served = await serve(system);
+  await system.cluster.joined();
+  return { system, ...served };
 }
 
 /** Opens the stream of events, and reads them one by one. */
@@ -71,12 +78,16 @@ describe("GET /events", () => {
   });
 
   it("ends with the reason when the system ends, which does not wait for clients", async () => {
-    const { system, url } = await startServed();
-    const { next } = await open(url);
+    await using world = new SimulatedCluster({
+      configure: ({ leadership }) => Object.assign(leadership, { minimumMembers: 1 }),
+    });
+    const system = await world.start();
+    await world.clock.settle(system.cluster.joined());
+    const { next } = await open((await serve(system)).url);
     await next();
-    const begun = performance.now();
-    await system.shutdown();
-    expect(performance.now() - begun).toBeLessThan(5_000);
+    const begun = world.clock.now();
+    await world.clock.settle(system.shutdown());
+    expect(world.clock.now() - begun).toBeLessThan(5_000);
     let last: EventReport | undefined;
     for (let event = await next(); event !== undefined; event = await next()) last = event;
     expect(last).toMatchObject({ kind: "terminated", reason: "left" });

@@ -134,9 +134,10 @@ describe("a frame decoder", () => {
       stream.subarray(at * 1_024, (at + 1) * 1_024),
     );
     chunks.push(stream.subarray(chunks.length * 1_024));
-    const begun = performance.now();
+    const begun = process.cpuUsage();
     expect(decode(new FrameDecoder(frame.length), ...chunks).frames[0]?.equals(frame)).toBe(true);
-    // Joining the pieces at each step would copy 32 GiB.
-    expect(performance.now() - begun).toBeLessThan(2_000);
+    const { system, user } = process.cpuUsage(begun);
+    // In microseconds. Joining the pieces at each step would copy 32 GiB.
+    expect(user + system).toBeLessThan(2_000_000);
   });
 });

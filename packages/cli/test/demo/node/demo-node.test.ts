@@ -11,7 +11,7 @@ beforeEach(async () => {
   ({ plan: discovery } = await chooseDiscovery({ discovery: "file" }, async () => ({ port: 1 })));
 });
 // Windows keeps a file until the last read of it has ended.
-afterEach(() => vi.waitFor(() => removeFolder(discovery)));
+afterEach(() => vi.waitFor(() => removeFolder(discovery), { timeout: 60_000 }));
 
 /** Runs a node, which leaves as soon as it listens. Returns its reports. */
 async function runNode(port?: number): Promise<ReportBody[]> {

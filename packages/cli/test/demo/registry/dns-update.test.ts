@@ -28,9 +28,9 @@ async function serving(answer: (message: Buffer) => number | undefined) {
 }
 
 describe("updateZone", () => {
-  it("sends a valid update for the zone and its records", async () => {
+  it("sends a valid update for the zone and its records", async ({ signal }) => {
     const { received, zone } = await serving(() => 0);
-    await updateZone(zone, updates, AbortSignal.timeout(5_000));
+    await updateZone(zone, updates, signal);
     const { questions, authorities, ...rest } = decode(received[0] as Buffer);
     expect(rest).toMatchObject({ opcode: "UPDATE" });
     expect(questions).toEqual([{ name: "demo.test", type: "SOA", class: "IN" }]);
@@ -40,24 +40,22 @@ describe("updateZone", () => {
     ]);
   });
 
-  it("repeats the request until the server answers", async () => {
+  it("repeats the request until the server answers", async ({ signal }) => {
     const { received, zone } = await serving(() => (received.length > 1 ? 0 : undefined));
-    await updateZone(zone, updates, AbortSignal.timeout(5_000));
+    await updateZone(zone, updates, signal);
     expect(received).toHaveLength(2);
     expect(received[0]).toEqual(received[1]);
   });
 
-  it("says what to configure if the server refuses", async () => {
+  it("says what to configure if the server refuses", async ({ signal }) => {
     const { zone } = await serving(() => 5);
-    await expect(updateZone(zone, updates, AbortSignal.timeout(5_000))).rejects.toThrow(/demo\.test.*code 5.*allow/);
+    await expect(updateZone(zone, updates, signal)).rejects.toThrow(/demo\.test.*code 5.*allow/);
   });
 
-  it("names the server if it cannot be reached", async () => {
+  it("names the server if it cannot be reached", async ({ signal }) => {
     // An IPv4 socket cannot connect to an IPv6 address.
     const zone = { host: "::1", port: 53, name: "demo.test" };
-    await expect(updateZone(zone, updates, AbortSignal.timeout(5_000))).rejects.toThrow(
-      /cannot send an update for demo\.test to ::1:53/,
-    );
+    await expect(updateZone(zone, updates, signal)).rejects.toThrow(/cannot send an update for demo\.test to ::1:53/);
   });
 
   it("rejects with the signal's reason", async () => {
