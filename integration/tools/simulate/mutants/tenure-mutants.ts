@@ -33,7 +33,7 @@ const FAULTS: readonly Mutant[] = [
     fault: "a slot is given back while its actors run",
     focus: "timeoutDowning.*long partition",
     file: `${TENURE}/shard-lock.ts`,
-    edits: [["this.#owner.vacate(this.#shard, false);", "this.#users = 0;\nthis.#giveBack();"]],
+    edits: [["this.#tenant.vacate(this.#shard, false);", "this.#users = 0;\nthis.#giveBack();"]],
   },
   {
     invariant: GUARANTEES.oneWriter,

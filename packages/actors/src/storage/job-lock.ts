@@ -2,7 +2,7 @@ import type { RecordId, Store, StoredRecord, StoreRequest } from "@rollcall/core
 import type { StoreQueue } from "./io/store-queue.js";
 import { writeOnce } from "./io/write-once.js";
 import { claimShared, recordIdFor } from "./records/job-collection.js";
-import type { LockOwner } from "./session/shard-lock.js";
+import type { Tenant } from "./session/shard-lock.js";
 import type { StoreSession } from "./session/store-session.js";
 import type { Term } from "./session/term.js";
 import type { StorageHost } from "./session/vitals.js";
@@ -22,7 +22,7 @@ export interface JobLockContext {
  * The storage of a scheduled job: it holds the lock that lets only one node run the job, and loads and writes the job's
  * record. A job has one shard, and so one lock.
  */
-export class JobLock implements LockOwner {
+export class JobLock implements Tenant {
   readonly name: string;
   readonly #host: (() => StorageHost | undefined) | undefined;
   readonly #session: StoreSession;

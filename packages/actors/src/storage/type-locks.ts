@@ -1,6 +1,6 @@
 import { DeadlineTimer } from "@rollcall/core/internal";
 import type { HostedActor, HostedGroup } from "./hosted-type.js";
-import type { LockOwner } from "./session/shard-lock.js";
+import type { Tenant } from "./session/shard-lock.js";
 import type { StorageHost } from "./session/vitals.js";
 
 /**
@@ -13,7 +13,7 @@ const HALT_AFTER_MS = 5_000;
  * Stands for one type towards the store session, which holds the locks of the shards. It tells the session what waits
  * for a lock, and stops the type's actors when the node loses a lock or has to give it back.
  */
-export class TypeLocks implements LockOwner {
+export class TypeLocks implements Tenant {
   readonly name: string;
   readonly #group: HostedGroup;
   readonly #isWaking: (actor: string) => boolean;

@@ -1,7 +1,7 @@
 import type { RecordId, StoredRecord } from "@rollcall/core/store";
 import type { OpenRecord } from "../gate/open-record.js";
 import type { StoreQueue } from "../io/store-queue.js";
-import type { LockOwner } from "../session/shard-lock.js";
+import type { Tenant } from "../session/shard-lock.js";
 import type { StoreSession } from "../session/store-session.js";
 import { claimShared, entityKeys, hasEntity, JOB_TYPE, recordIdFor } from "./job-collection.js";
 import type { Opener, TypeRecords } from "./type-records.js";
@@ -10,7 +10,7 @@ import type { Opener, TypeRecords } from "./type-records.js";
 export class StoreRecords implements TypeRecords {
   readonly #session: StoreSession;
   readonly #queue: StoreQueue;
-  readonly #owner: LockOwner;
+  readonly #tenant: Tenant;
   readonly #needsLock: (shard: number) => boolean;
   readonly #collection: string;
   /** Whether scheduled jobs have their records in the same collection. */
@@ -21,18 +21,18 @@ export class StoreRecords implements TypeRecords {
    */
   readonly #kept = new Map<number, Map<string, OpenRecord>>();
 
-  constructor(session: StoreSession, owner: LockOwner, collection: string, needsLock: (shard: number) => boolean) {
+  constructor(session: StoreSession, tenant: Tenant, collection: string, needsLock: (shard: number) => boolean) {
     this.#needsLock = needsLock;
     this.#session = session;
     this.#queue = session.requests;
-    this.#owner = owner;
+    this.#tenant = tenant;
     this.#collection = collection;
-    this.#isShared = owner.name === JOB_TYPE;
-    session.add(owner);
+    this.#isShared = tenant.name === JOB_TYPE;
+    session.add(tenant);
   }
 
   get isUnavailable(): boolean {
-    return this.#session.isUnavailableFor(this.#owner);
+    return this.#session.isUnavailableFor(this.#tenant);
   }
 
   async open(opener: Opener, key: string, shard: number): Promise<OpenRecord> {
@@ -44,7 +44,7 @@ export class StoreRecords implements TypeRecords {
       this.close(shard);
     }
     const id = this.#idOf(key);
-    const guard = opener.needsRecord ? undefined : this.#session.lockIdOf(this.#owner, shard);
+    const guard = opener.needsRecord ? undefined : this.#session.lockIdOf(this.#tenant, shard);
     const claim = (place: RecordId) => this.#queue.claim(place, opener, guard);
     const load = this.#isShared
       ? async () => await claimShared(id, await recordIdFor(this.#queue, id, "entity"), "entity", claim)
@@ -55,7 +55,7 @@ export class StoreRecords implements TypeRecords {
 
   close(shard: number, confirmed?: OpenRecord): void {
     if (confirmed === undefined || this.#isShared) {
-      this.#session.close(this.#owner, shard);
+      this.#session.close(this.#tenant, shard);
       return;
     }
     if (!this.#kept.has(shard)) {
@@ -85,7 +85,7 @@ export class StoreRecords implements TypeRecords {
 
   release(shard: number): void {
     this.#closeKept(shard);
-    this.#session.release(this.#owner, shard);
+    this.#session.release(this.#tenant, shard);
   }
 
   returned(): Promise<void> {
@@ -93,12 +93,12 @@ export class StoreRecords implements TypeRecords {
   }
 
   stop(): void {
-    this.#session.remove(this.#owner);
+    this.#session.remove(this.#tenant);
   }
 
   async #lockAndLoad<Found extends StoredRecord>(shard: number, load: () => Promise<Found>) {
     try {
-      return await this.#session.open(this.#owner, shard, load);
+      return await this.#session.open(this.#tenant, shard, load);
     } finally {
       // If the shard has left this node meanwhile, have its lock released as soon as its records are closed. That can
       // happen because a move waits for running actors, but not for a repair, or for the load of an actor that was
@@ -127,7 +127,7 @@ export class StoreRecords implements TypeRecords {
    */
   async #query<Result>(request: (queue: StoreQueue) => Promise<Result>): Promise<Result> {
     try {
-      const mismatch = this.#session.mismatchOf(this.#owner);
+      const mismatch = this.#session.mismatchOf(this.#tenant);
       if (mismatch !== undefined) throw new Error(mismatch);
       return await this.#queue.patiently(() => request(this.#queue));
     } catch (error) {

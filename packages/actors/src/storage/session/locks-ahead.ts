@@ -1,4 +1,4 @@
-import type { LockOwner } from "./shard-lock.js";
+import type { Tenant } from "./shard-lock.js";
 
 /**
  * How many times the actors of a type have to wait for a lock before the type keeps its unused locks. After this number
@@ -27,7 +27,7 @@ const WIDELY_USED = { share: 1 / 8, least: 16 };
 export class LocksAhead {
   readonly #misses = new Map<string, number>();
   /** For each type that locks its shards before actors need them, the shards that it has not tried to lock yet. */
-  readonly #due = new Map<LockOwner, number[]>();
+  readonly #due = new Map<Tenant, number[]>();
 
   get isDue(): boolean {
     return this.#due.size > 0;
@@ -44,13 +44,13 @@ export class LocksAhead {
    *
    * @param types the number of types that use the store
    */
-  missed(owner: LockOwner, types: number): void {
-    if (owner.openShards === undefined) return;
-    const misses = (this.#misses.get(owner.name) ?? 0) + 1;
-    this.#misses.set(owner.name, misses);
-    if (misses % MISSES !== 0 || misses < Math.min(MISSES * types, WIDELY_USED.least) || this.#due.has(owner)) return;
-    const open = owner.openShards();
-    if (misses >= Math.min(MISSES * types, WIDELY_USED.share * open.length)) this.#due.set(owner, [...open]);
+  missed(tenant: Tenant, types: number): void {
+    if (tenant.openShards === undefined) return;
+    const misses = (this.#misses.get(tenant.name) ?? 0) + 1;
+    this.#misses.set(tenant.name, misses);
+    if (misses % MISSES !== 0 || misses < Math.min(MISSES * types, WIDELY_USED.least) || this.#due.has(tenant)) return;
+    const open = tenant.openShards();
+    if (misses >= Math.min(MISSES * types, WIDELY_USED.share * open.length)) this.#due.set(tenant, [...open]);
   }
 
   /**
@@ -58,13 +58,13 @@ export class LocksAhead {
    *
    * @param acquire adds one shard, and returns false if that shard needs no request
    */
-  fill(room: number, acquire: (owner: LockOwner, shard: number) => boolean): void {
+  fill(room: number, acquire: (tenant: Tenant, shard: number) => boolean): void {
     let added = 0;
-    for (const [owner, shards] of this.#due) {
-      const open = new Set(owner.openShards?.());
+    for (const [tenant, shards] of this.#due) {
+      const open = new Set(tenant.openShards?.());
       for (let shard = shards.pop(); shard !== undefined; shard = shards.pop())
-        if (open.has(shard) && acquire(owner, shard) && ++added >= room) return;
-      this.#due.delete(owner);
+        if (open.has(shard) && acquire(tenant, shard) && ++added >= room) return;
+      this.#due.delete(tenant);
     }
   }
 

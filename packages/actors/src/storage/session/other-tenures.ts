@@ -43,7 +43,7 @@ export interface OtherTenuresContext {
    * When this node last told a member that it will take no shard of a type for a moment, so that the member could go on
    * serving reads in an outage of the store. See `Witnesses`.
    */
-  readonly promisedAt: (nodeId: string, owner: string) => number;
+  readonly promisedAt: (nodeId: string, tenant: string) => number;
   readonly onRival: (node: string) => void;
 }
 
@@ -145,7 +145,7 @@ export class OtherTenures {
    *
    * @returns a function that gives the result for one holder, and throws if the holder's tenure cannot be read
    */
-  async judge(holders: readonly Holder[]): Promise<(holder: Holder, owner: string) => Standing> {
+  async judge(holders: readonly Holder[]): Promise<(holder: Holder, tenant: string) => Standing> {
     const { records } = this.#context;
     const seen = new Map<string, Sighting>();
     const due = new Set<string>();
@@ -175,10 +175,10 @@ export class OtherTenures {
       ([key, sighting]) => revocableAt(sighting) <= this.#now() || this.#hasEnded(key, sighting),
     );
     for (const key of await this.#revoke(expired)) seen.delete(key);
-    return ({ tenure, term }, owner) => {
+    return ({ tenure, term }, tenant) => {
       if (errors.has(tenure)) throw errors.get(tenure);
       const sighting = seen.get(tenure);
-      return this.#standingOf(tenure, owner, sighting?.record.term === term ? sighting : undefined);
+      return this.#standingOf(tenure, tenant, sighting?.record.term === term ? sighting : undefined);
     };
   }
 
@@ -246,12 +246,12 @@ export class OtherTenures {
     return sighting;
   }
 
-  #standingOf(tenure: string, owner: string, sighting: Sighting | undefined): Standing {
+  #standingOf(tenure: string, tenant: string, sighting: Sighting | undefined): Standing {
     if (sighting === undefined) {
       // The tenure under which the lock was taken is gone from the store. But a holder that cannot reach the store does
       // not know that, and may still serve reads because this node has promised to take no shard for a moment (see
       // `Witnesses`). Wait until that promise has run out.
-      const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), owner));
+      const expiresAt = promiseEndsAt(this.#context.promisedAt(nodeIdOf(tenure), tenant));
       return expiresAt <= this.#now() ? { kind: "over" } : { kind: "unknown", node: nodeIdOf(tenure), expiresAt };
     }
     const { node, side, trustMs } = sighting.record;

@@ -3,7 +3,7 @@ import type { StoreQueue } from "../io/store-queue.js";
 import type { IdentityProbes } from "./identity/identity-probes.js";
 import { StoreAgreement } from "./identity/store-agreement.js";
 import { StoreProofs } from "./identity/store-proofs.js";
-import type { LockOwner } from "./shard-lock.js";
+import type { Tenant } from "./shard-lock.js";
 import type { Tenure } from "./tenure.js";
 import { warmUpOf } from "./warm-up.js";
 
@@ -22,7 +22,7 @@ interface IdentityContext {
 /** Makes sure, for each type that uses a store, that this node has the same database as the type's other hosts. */
 export class SessionIdentity {
   readonly #context: IdentityContext;
-  readonly #agreements = new Map<LockOwner, StoreAgreement>();
+  readonly #agreements = new Map<Tenant, StoreAgreement>();
   readonly #proofs: StoreProofs;
   readonly #warmUp: ReturnType<typeof warmUpOf>;
 
@@ -39,8 +39,8 @@ export class SessionIdentity {
     return this.#context.requests.store.refusal?.message ?? problems.find((problem) => problem !== undefined);
   }
 
-  of(owner: LockOwner): StoreAgreement | undefined {
-    return this.#agreements.get(owner);
+  of(tenant: Tenant): StoreAgreement | undefined {
+    return this.#agreements.get(tenant);
   }
 
   /**
@@ -48,7 +48,7 @@ export class SessionIdentity {
    *
    * @param isCordoned whether the node leaves the keys to other hosts for another reason than a wrong database
    */
-  add(owner: LockOwner, isCordoned: () => boolean): void {
+  add(tenant: Tenant, isCordoned: () => boolean): void {
     const { hasAccessRecord, requests, services, tenure } = this.#context;
     const agreement = new StoreAgreement({
       services,
@@ -56,23 +56,23 @@ export class SessionIdentity {
       hasAccessRecord,
       proofs: this.#proofs,
       tenure: tenure.key,
-      owner: owner.name,
+      tenant: tenant.name,
       onCordoned: () => {
-        owner.host?.setMismatch(agreement.isCordoned);
-        owner.setCordoned(agreement.isCordoned || isCordoned());
+        tenant.host?.setMismatch(agreement.isCordoned);
+        tenant.setCordoned(agreement.isCordoned || isCordoned());
       },
       onWanted: () => {
         for (const each of this.#agreements.values()) each.want();
       },
-      onPreparing: (isPreparing) => owner.host?.setPreparing?.(isPreparing),
-      warmUp: () => this.#warmUp(`${services.node.self.system}/${owner.name}`),
+      onPreparing: (isPreparing) => tenant.host?.setPreparing?.(isPreparing),
+      warmUp: () => this.#warmUp(`${services.node.self.system}/${tenant.name}`),
     });
-    this.#agreements.set(owner, agreement);
+    this.#agreements.set(tenant, agreement);
   }
 
-  remove(owner: LockOwner): void {
-    this.#agreements.get(owner)?.stop();
-    this.#agreements.delete(owner);
+  remove(tenant: Tenant): void {
+    this.#agreements.get(tenant)?.stop();
+    this.#agreements.delete(tenant);
   }
 
   /**

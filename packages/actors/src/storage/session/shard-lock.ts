@@ -27,10 +27,10 @@ const ABSTAIN_MS = 3_000;
 export const UNUSED_MS = 30_000;
 
 /**
- * A user of shard locks on one node: a type of entities, a singleton or a job with a store. The locks ask it what waits
- * for a shard, and tell it when its actors have to stop.
+ * A type of entities, a singleton or a job that locks shards under this node's tenure. The locks ask the tenant what
+ * waits for a shard, and tell it when its actors have to stop.
  */
-export interface LockOwner {
+export interface Tenant {
   /**
    * The name of the type, singleton or job, which is its collection in the store without the system's name: `cart`,
    * `singleton/billing` or `job/report`.
@@ -137,7 +137,7 @@ export class ShardLock {
   readonly #clock: Clock;
   /** Tells `ShardLocks` that the record of this lock has to be read or written soon. */
   readonly #onDue: (lock: ShardLock) => void;
-  #owner: LockOwner;
+  #tenant: Tenant;
   /** The number of actors of the shard that run or load, and so use the lock. */
   #users = 0;
   /** Since when no actor has used the lock, so that it can be given back after a while. */
@@ -177,24 +177,24 @@ export class ShardLock {
    */
   #refusal: { readonly error: Error; readonly until: number } | undefined;
 
-  constructor(owner: LockOwner, shard: number, clock: Clock, onDue: (lock: ShardLock) => void) {
-    this.key = keyOf(owner, shard);
-    this.#owner = owner;
+  constructor(tenant: Tenant, shard: number, clock: Clock, onDue: (lock: ShardLock) => void) {
+    this.key = keyOf(tenant, shard);
+    this.#tenant = tenant;
     this.#shard = shard;
     this.#clock = clock;
     this.#onDue = onDue;
   }
 
-  get ownerName(): string {
-    return this.#owner.name;
+  get tenantName(): string {
+    return this.#tenant.name;
   }
 
   /**
    * The type, singleton or job that has used the lock last. When that has stopped on this node, the lock can be
    * forgotten.
    */
-  get owner(): LockOwner {
-    return this.#owner;
+  get tenant(): Tenant {
+    return this.#tenant;
   }
 
   /**
@@ -237,13 +237,13 @@ export class ShardLock {
    * Counts an actor as a user of the shard's lock, and begins to acquire the lock if necessary. Returns the term under
    * which the shard is locked. Throws, and counts no user, while the shard is left to another cluster.
    *
-   * @param owner may be another object than before, if the type was hosted again
+   * @param tenant may be another object than before, if the type was hosted again
    * @param isFrom for a takeover from a node that is down: the wait fails unless the lock names a holder that this
    *   accepts. A later `enter` without `isFrom` lifts that condition
    */
-  enter(owner: LockOwner, isFrom?: (holder: Holder) => boolean): Term | Promise<Term> {
+  enter(tenant: Tenant, isFrom?: (holder: Holder) => boolean): Term | Promise<Term> {
     const now = this.#clock.now();
-    this.#owner = owner;
+    this.#tenant = tenant;
     if (this.#refusal !== undefined && now < this.#refusal.until) throw this.#refusal.error;
     this.#isUnwanted = false;
     this.#users++;
@@ -330,9 +330,9 @@ export class ShardLock {
     if (this.#term === undefined || this.#vacating !== undefined) return;
     const error = new ForeignLockError("its key moves to another cluster that uses the same store");
     this.#refusal = { error, until: Infinity };
-    this.#vacating = this.#clock.schedule(VACATE_MS, () => this.#owner.vacate(this.#shard, true));
+    this.#vacating = this.#clock.schedule(VACATE_MS, () => this.#tenant.vacate(this.#shard, true));
     this.#giveBack();
-    this.#owner.vacate(this.#shard, false);
+    this.#tenant.vacate(this.#shard, false);
   }
 
   /**
@@ -382,7 +382,7 @@ export class ShardLock {
     const wasHeld = this.#term !== undefined;
     this.#term = undefined;
     this.released();
-    if (wasHeld && this.#users > 0) this.#owner.lost(this.#shard);
+    if (wasHeld && this.#users > 0) this.#tenant.lost(this.#shard);
   }
 
   watch(holder: Holder | undefined): void {
@@ -405,7 +405,7 @@ export class ShardLock {
   contest(holder: string, lead: number, isTaken: boolean): boolean {
     if (this.#pending === undefined) return false;
     const now = this.#clock.now();
-    const demand = this.#owner.demand(this.#shard);
+    const demand = this.#tenant.demand(this.#shard);
     const isOutranked = lead < 0 || (lead === 0 && (isTaken || demand === "start"));
     if (isOutranked || demand === "alarm") {
       const advice = "Expect this in a partition; otherwise, look for a second cluster of the same name";
@@ -453,6 +453,6 @@ export class ShardLock {
   }
 }
 
-export function keyOf(owner: LockOwner, shard: number): string {
-  return `${owner.name}/${shard}`;
+export function keyOf(tenant: Tenant, shard: number): string {
+  return `${tenant.name}/${shard}`;
 }

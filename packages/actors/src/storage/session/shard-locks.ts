@@ -11,10 +11,10 @@ import type { OtherTenures } from "./other-tenures.js";
 import {
   keyOf,
   type Lane,
-  type LockOwner,
   type LockWrite,
   NotInheritedError,
   ShardLock,
+  type Tenant,
   UNUSED_MS,
 } from "./shard-lock.js";
 import type { Tenure } from "./tenure.js";
@@ -97,7 +97,7 @@ export class ShardLocks {
   /**
    * The types, singletons and jobs that have stopped on this node. A periodic cleanup drops their locks from memory.
    */
-  readonly #removed = new WeakSet<LockOwner>();
+  readonly #removed = new WeakSet<Tenant>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
@@ -119,7 +119,7 @@ export class ShardLocks {
     this.#sweep = new DeadlineTimer(clock, (now) => {
       const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
       if (context.mayHaveRival()) this.#ahead.reset();
-      for (const lock of held) if (!this.#ahead.keeps(lock.ownerName)) lock.releaseIfUnused(now);
+      for (const lock of held) if (!this.#ahead.keeps(lock.tenantName)) lock.releaseIfUnused(now);
       const hasLeftovers = this.#forgetRemoved();
       if (held.length > 0 || hasLeftovers) this.#sweep.ringAt(now + UNUSED_MS);
     });
@@ -132,17 +132,17 @@ export class ShardLocks {
    * @param onWrite may be called when the commit of the lock has been sent, so that the load can begin early
    * @returns the term under which the shard is locked. Its renewal may be late
    */
-  async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
-    const lock = this.#lockOf(owner, shard);
+  async enter(tenant: Tenant, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
+    const lock = this.#lockOf(tenant, shard);
     const isMiss = lock.phase === "free";
-    const entering = lock.enter(owner);
+    const entering = lock.enter(tenant);
     if (onWrite !== undefined) lock.onWrite(onWrite);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#context.types());
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(tenant, this.#context.types());
     this.users++;
     try {
       return await entering;
     } catch (error) {
-      this.leave(owner, shard);
+      this.leave(tenant, shard);
       throw error;
     }
   }
@@ -156,15 +156,15 @@ export class ShardLocks {
    * @throws Error if a later attempt may succeed
    */
   async inherit(
-    owner: LockOwner,
+    tenant: Tenant,
     shard: number,
     isFrom: (nodeId: string) => boolean,
   ): Promise<InheritedLock | undefined> {
-    const lock = this.#lockOf(owner, shard);
+    const lock = this.#lockOf(tenant, shard);
     if (lock.phase !== "free") throw new Error("the lock is in use on this node");
-    const close = () => this.leave(owner, shard);
+    const close = () => this.leave(tenant, shard);
     let from = "";
-    const entering = lock.enter(owner, (holder) => {
+    const entering = lock.enter(tenant, (holder) => {
       from = nodeIdOf(holder.tenure);
       return isFrom(from) && this.#context.others.isLastTerm(holder);
     });
@@ -180,30 +180,30 @@ export class ShardLocks {
   }
 
   /** Ends an actor's use of the lock, once the actor can send nothing any more. */
-  leave(owner: LockOwner, shard: number): void {
+  leave(tenant: Tenant, shard: number): void {
     this.users--;
-    this.#locks.get(keyOf(owner, shard))?.leave();
+    this.#locks.get(keyOf(tenant, shard))?.leave();
   }
 
   /** Unlocks a shard that this node no longer runs, as soon as no actor uses the lock. */
-  release(owner: LockOwner, shard: number): void {
-    if (this.#locks.size > 0) this.#locks.get(keyOf(owner, shard))?.release();
+  release(tenant: Tenant, shard: number): void {
+    if (this.#locks.size > 0) this.#locks.get(keyOf(tenant, shard))?.release();
   }
 
   /**
    * Notes that a type, singleton or job has stopped on this node, so that its locks are dropped from memory after their
    * release.
    */
-  remove(owner: LockOwner): void {
-    this.#removed.add(owner);
+  remove(tenant: Tenant): void {
+    this.#removed.add(tenant);
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
   }
 
   /**
    * Fails the actors of a type, singleton or job that wait for shard locks, because this node gives up their keys.
    */
-  failWaiting(owner: LockOwner, error: Error): void {
-    for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
+  failWaiting(tenant: Tenant, error: Error): void {
+    for (const lock of this.#locks.values()) if (lock.tenantName === tenant.name) lock.fail(error);
   }
 
   /**
@@ -259,9 +259,9 @@ export class ShardLocks {
     return this.#context.node.clock.now();
   }
 
-  #lockOf(owner: LockOwner, shard: number): ShardLock {
+  #lockOf(tenant: Tenant, shard: number): ShardLock {
     const lock =
-      this.#locks.get(keyOf(owner, shard)) ?? new ShardLock(owner, shard, this.#context.node.clock, this.#due);
+      this.#locks.get(keyOf(tenant, shard)) ?? new ShardLock(tenant, shard, this.#context.node.clock, this.#due);
     this.#locks.set(lock.key, lock);
     return lock;
   }
@@ -274,7 +274,7 @@ export class ShardLocks {
   #forgetRemoved(): boolean {
     let hasLeftovers = false;
     for (const lock of this.#locks.values()) {
-      if (!this.#removed.has(lock.owner)) continue;
+      if (!this.#removed.has(lock.tenant)) continue;
       if (lock.isBlank && !this.#busy.has(lock) && !this.#dueAt.has(lock)) this.#locks.delete(lock.key);
       else hasLeftovers = true;
     }
@@ -320,7 +320,7 @@ export class ShardLocks {
       // Lock more shards in one attempt the higher the latency is. With a distant store, a larger request costs less
       // time than another round trip.
       const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
-      this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
+      this.#ahead.fill(room, (tenant, shard) => this.#lockOf(tenant, shard).acquireAhead());
       this.#aheadAt = now + AHEAD.pauseMs * this.#context.types();
     }
     this.#timer.ringBy(this.#aheadAt);
@@ -411,7 +411,7 @@ export class ShardLocks {
       const holder = holders[at] as Holder;
       const isHeld = () =>
         records.parse(lock.key, states[at] ?? null)?.tenure === holder.tenure &&
-        standingOf(holder, lock.ownerName).kind === "unknown";
+        standingOf(holder, lock.tenantName).kind === "unknown";
       if (!others.isMember(holder.tenure) || !unlessUnreadable(lock, isHeld)) lock.watch(undefined);
     }
   }
@@ -497,7 +497,7 @@ export class ShardLocks {
       // that was only to be taken over from a node that is down, and does not name that node.
       if (lock.phase !== "acquiring" || lock.refuses(holder)) continue;
       const { key } = lock;
-      const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));
+      const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.tenantName));
       if (holder === undefined || standing?.kind === "over") {
         const isTaken = lock.wasAskedFor && { isTaken: true as const };
         taken.set(lock, { key, version, state: records.format({ tenure: tenure.key, term: term.number, ...isTaken }) });

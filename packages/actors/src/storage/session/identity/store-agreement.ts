@@ -35,7 +35,8 @@ export interface StoreAgreementContext extends PreparationContext {
    * database. The node's id would not do: the node can have two store objects, of which one is a copy of the other.
    */
   readonly tenure: string;
-  readonly owner: string;
+  /** The name of the type, singleton or job. */
+  readonly tenant: string;
   /**
    * Whether this store is the backend's database, which holds the access record that has admitted this node to the
    * cluster. The node then knows that it has the right address.
@@ -108,11 +109,11 @@ export class StoreAgreement {
   #isStopped = false;
 
   constructor(context: StoreAgreementContext) {
-    const { services, owner } = context;
+    const { services, tenant } = context;
     this.#context = context;
     this.#preparation = new Preparation(context, services.node.clock.now());
     this.#timer = new DeadlineTimer(services.node.clock, (now) => this.#review(now));
-    this.#unwatch = services.onAdvertised(offersKey(owner), () => this.reviewSoon());
+    this.#unwatch = services.onAdvertised(offersKey(tenant), () => this.reviewSoon());
     this.#advertise({ kind: "asking" });
     void services.caughtUp().then(() => this.reviewSoon());
     this.reviewSoon();
@@ -162,7 +163,7 @@ export class StoreAgreement {
   }
 
   #review(now: number): void {
-    const { requests, services, owner } = this.#context;
+    const { requests, services, tenant } = this.#context;
     const { self } = services.node;
     const { id, refusal } = requests.store;
     if (this.#isStopped) {
@@ -170,7 +171,7 @@ export class StoreAgreement {
       return;
     }
     if (refusal !== undefined) this.#preparation.end();
-    const texts = [...services.advertised(offersKey(owner))].filter(([nodeId]) => nodeId !== self.id);
+    const texts = [...services.advertised(offersKey(tenant))].filter(([nodeId]) => nodeId !== self.id);
     const others = new Map(texts.map(([nodeId, text]) => [nodeId, parseOffer(text)]));
     if (!this.isAgreed && [...others.values()].some(({ kind }) => kind === "used")) this.#preparation.needed();
     if (id === undefined) {
@@ -283,25 +284,25 @@ export class StoreAgreement {
   }
 
   async #prove(host: string, tag: Tag): Promise<void> {
-    const verdict = await this.#context.proofs.prove(tag, host, this.#context.owner);
+    const verdict = await this.#context.proofs.prove(tag, host, this.#context.tenant);
     if (verdict === "same") this.#own = tag;
     if (verdict === "copy") this.#isCopy = true;
   }
 
   #describe(tag: Tag, host: string | undefined): string {
-    const { requests, services, owner } = this.#context;
+    const { requests, services, tenant } = this.#context;
     const other = `${(host !== undefined && services.node.member(host)?.node) || "the cluster"}`;
     const why =
       storeIdOf(tag) === requests.store.id
         ? "one is a copy of the other"
         : `its identity is ${requests.store.id}, and that one's ${storeIdOf(tag)}`;
     const advice = "Give all hosts the same one. To change it, stop all of them first";
-    return `${requests.name} is another database than the one that ${other} uses for ${owner}: ${why}. ${advice}`;
+    return `${requests.name} is another database than the one that ${other} uses for ${tenant}: ${why}. ${advice}`;
   }
 
   #noteProblem(problem: string | undefined): void {
-    const { requests, services, owner } = this.#context;
-    const details = { store: requests.name, type: owner };
+    const { requests, services, tenant } = this.#context;
+    const details = { store: requests.name, type: tenant };
     if (problem !== undefined && this.problem === undefined) {
       const what = "this node has another database than the other hosts of a type, so it takes no keys";
       services.node.logger.error({ ...details, err: new Error(`${problem}.`) }, what);
@@ -324,11 +325,11 @@ export class StoreAgreement {
   }
 
   #advertise(offer: Offer | undefined): void {
-    const { services, owner } = this.#context;
+    const { services, tenant } = this.#context;
     const text = offer && formatOffer(offer);
     const before = this.#advertised;
     if (text === before.text) return;
-    this.#advertised = text === undefined ? { text } : { text, end: services.advertise(offersKey(owner), text) };
+    this.#advertised = text === undefined ? { text } : { text, end: services.advertise(offersKey(tenant), text) };
     before.end?.();
   }
 }
@@ -339,15 +340,15 @@ export class StoreAgreement {
  *
  * @returns a function that must be called when this node no longer hosts the type
  */
-export function warnOfStoredHosts(services: ActorServices, owner: string): () => void {
+export function warnOfStoredHosts(services: ActorServices, tenant: string): () => void {
   let hasWarned = false;
   const check = () => {
-    if (hasWarned || services.advertised(offersKey(owner)).size === 0) return;
+    if (hasWarned || services.advertised(offersKey(tenant)).size === 0) return;
     hasWarned = true;
     const what =
       "other hosts of a type have a store and this node has none, so its actors miss their values and alarms";
-    services.node.logger.warn({ type: owner }, `${what}. Give all hosts the same store`);
+    services.node.logger.warn({ type: tenant }, `${what}. Give all hosts the same store`);
   };
   check();
-  return services.onAdvertised(offersKey(owner), check);
+  return services.onAdvertised(offersKey(tenant), check);
 }

@@ -28,7 +28,7 @@ function digestOf(text: string): string {
   return `${(high >>> 0).toString(36)}-${(low >>> 0).toString(36)}`;
 }
 
-export const offersKey = (owner: string): string => `$store.${owner}`;
+export const offersKey = (tenant: string): string => `$store.${tenant}`;
 
 export const tagOf = (storeId: string, nodeId: string): Tag => `${storeId}.${digestOf(nodeId)}`;
 

@@ -53,17 +53,17 @@ export class StoreProofs {
    * Finds out whether a host that gossips the database `tag` has the same database as this node, by asking whether it
    * can read the id that this node has written. Rejects if the host does not respond.
    */
-  prove(tag: Tag, host: string, owner: string): Promise<Verdict> {
-    const proving = this.#proving.get(tag) ?? this.#ask(host, owner).finally(() => this.#proving.delete(tag));
+  prove(tag: Tag, host: string, tenant: string): Promise<Verdict> {
+    const proving = this.#proving.get(tag) ?? this.#ask(host, tenant).finally(() => this.#proving.delete(tag));
     this.#proving.set(tag, proving);
     return proving;
   }
 
-  async #ask(host: string, owner: string): Promise<Verdict> {
+  async #ask(host: string, tenant: string): Promise<Verdict> {
     const requests = this.#requests;
     const copy = this.#signed ?? (await this.sign());
     this.#signed = undefined;
-    if ((await this.#probes.signerOf(host, owner, copy)) === this.#selfId) return "same";
+    if ((await this.#probes.signerOf(host, tenant, copy)) === this.#selfId) return "same";
     // The host has not found this node's id. That shows a copy only if the id is still in this node's database, because
     // another node may have overwritten it.
     const signer = await requests.ask((_, request) => requests.store.signerOf(copy, request));
