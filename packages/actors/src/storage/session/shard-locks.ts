@@ -11,10 +11,10 @@ import type { OtherTenures } from "./other-tenures.js";
 import {
   keyOf,
   type Lane,
-  type LockOwner,
   type LockWrite,
   NotInheritedError,
   ShardLock,
+  type Tenant,
   UNUSED_MS,
 } from "./shard-lock.js";
 import type { Tenure } from "./tenure.js";
@@ -30,7 +30,7 @@ const AGAIN_MS = { first: 10, most: 250 };
 const LEAST_AT_ONCE = 64;
 /**
  * The most attempts in flight for the shard locks that actors wait for. Each other lane has one at a time. It is low,
- * because a store may have only a few connections for both the locks and the renewals of the session lease.
+ * because a store may have only a few connections for both the locks and the renewals of the tenure.
  */
 const OVERLAPPING = 2;
 /**
@@ -51,9 +51,9 @@ export interface ShardLocksContext {
    */
   readonly mayHaveRival: () => boolean;
   /**
-   * Whether this node is leaving, and may skip the release of single locks, because the end of its session lease frees
-   * them all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster
-   * may exist.
+   * Whether this node is leaving, and may skip the release of single locks, because the end of its tenure frees them
+   * all. That needs next owners that ask for a lock if they want it earlier. So this is false if another cluster may
+   * exist.
    */
   readonly isLeaving: () => boolean;
   /**
@@ -81,8 +81,8 @@ export interface InheritedLock {
  */
 export class ShardLocks {
   /**
-   * The number of actors that run or load under any of the locks. While there are any, the node renews its session
-   * lease, which keeps the locks valid.
+   * The number of actors that run or load under any of the locks. While there are any, the node renews its tenure,
+   * which keeps the locks valid.
    */
   users = 0;
   readonly #context: ShardLocksContext;
@@ -97,7 +97,7 @@ export class ShardLocks {
   /**
    * The types, singletons and jobs that have stopped on this node. A periodic cleanup drops their locks from memory.
    */
-  readonly #removed = new WeakSet<LockOwner>();
+  readonly #removed = new WeakSet<Tenant>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
   readonly #sweep: DeadlineTimer;
@@ -119,7 +119,7 @@ export class ShardLocks {
     this.#sweep = new DeadlineTimer(clock, (now) => {
       const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
       if (context.mayHaveRival()) this.#ahead.reset();
-      for (const lock of held) if (!this.#ahead.keeps(lock.ownerName)) lock.releaseIfUnused(now);
+      for (const lock of held) if (!this.#ahead.keeps(lock.tenantName)) lock.releaseIfUnused(now);
       const hasLeftovers = this.#forgetRemoved();
       if (held.length > 0 || hasLeftovers) this.#sweep.ringAt(now + UNUSED_MS);
     });
@@ -130,19 +130,19 @@ export class ShardLocks {
    * or until the returned term ends.
    *
    * @param onWrite may be called when the commit of the lock has been sent, so that the load can begin early
-   * @returns the period (term) of the session lease under which the shard is locked. Its renewal may be late
+   * @returns the term under which the shard is locked. Its renewal may be late
    */
-  async enter(owner: LockOwner, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
-    const lock = this.#lockOf(owner, shard);
+  async enter(tenant: Tenant, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
+    const lock = this.#lockOf(tenant, shard);
     const isMiss = lock.phase === "free";
-    const entering = lock.enter(owner);
+    const entering = lock.enter(tenant);
     if (onWrite !== undefined) lock.onWrite(onWrite);
-    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(owner, this.#context.types());
+    if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(tenant, this.#context.types());
     this.users++;
     try {
       return await entering;
     } catch (error) {
-      this.leave(owner, shard);
+      this.leave(tenant, shard);
       throw error;
     }
   }
@@ -156,15 +156,15 @@ export class ShardLocks {
    * @throws Error if a later attempt may succeed
    */
   async inherit(
-    owner: LockOwner,
+    tenant: Tenant,
     shard: number,
     isFrom: (nodeId: string) => boolean,
   ): Promise<InheritedLock | undefined> {
-    const lock = this.#lockOf(owner, shard);
+    const lock = this.#lockOf(tenant, shard);
     if (lock.phase !== "free") throw new Error("the lock is in use on this node");
-    const close = () => this.leave(owner, shard);
+    const close = () => this.leave(tenant, shard);
     let from = "";
-    const entering = lock.enter(owner, (holder) => {
+    const entering = lock.enter(tenant, (holder) => {
       from = nodeIdOf(holder.tenure);
       return isFrom(from) && this.#context.others.isLastTerm(holder);
     });
@@ -180,30 +180,30 @@ export class ShardLocks {
   }
 
   /** Ends an actor's use of the lock, once the actor can send nothing any more. */
-  leave(owner: LockOwner, shard: number): void {
+  leave(tenant: Tenant, shard: number): void {
     this.users--;
-    this.#locks.get(keyOf(owner, shard))?.leave();
+    this.#locks.get(keyOf(tenant, shard))?.leave();
   }
 
   /** Unlocks a shard that this node no longer runs, as soon as no actor uses the lock. */
-  release(owner: LockOwner, shard: number): void {
-    if (this.#locks.size > 0) this.#locks.get(keyOf(owner, shard))?.release();
+  release(tenant: Tenant, shard: number): void {
+    if (this.#locks.size > 0) this.#locks.get(keyOf(tenant, shard))?.release();
   }
 
   /**
    * Notes that a type, singleton or job has stopped on this node, so that its locks are dropped from memory after their
    * release.
    */
-  remove(owner: LockOwner): void {
-    this.#removed.add(owner);
+  remove(tenant: Tenant): void {
+    this.#removed.add(tenant);
     this.#sweep.ringBy(this.#now() + UNUSED_MS);
   }
 
   /**
    * Fails the actors of a type, singleton or job that wait for shard locks, because this node gives up their keys.
    */
-  failWaiting(owner: LockOwner, error: Error): void {
-    for (const lock of this.#locks.values()) if (lock.ownerName === owner.name) lock.fail(error);
+  failWaiting(tenant: Tenant, error: Error): void {
+    for (const lock of this.#locks.values()) if (lock.tenantName === tenant.name) lock.fail(error);
   }
 
   /**
@@ -231,10 +231,7 @@ export class ShardLocks {
     for (const key of keys) this.#locks.get(key)?.vacate();
   }
 
-  /**
-   * Drops all shard locks when a period (term) of this node's session lease has ended, because they were valid only in
-   * it.
-   */
+  /** Drops all shard locks when a term of this node's tenure has ended, because they were valid only in it. */
   ended(): void {
     this.#ahead.reset();
     for (const lock of [...this.#locks.values()]) lock.termEnded();
@@ -262,9 +259,9 @@ export class ShardLocks {
     return this.#context.node.clock.now();
   }
 
-  #lockOf(owner: LockOwner, shard: number): ShardLock {
+  #lockOf(tenant: Tenant, shard: number): ShardLock {
     const lock =
-      this.#locks.get(keyOf(owner, shard)) ?? new ShardLock(owner, shard, this.#context.node.clock, this.#due);
+      this.#locks.get(keyOf(tenant, shard)) ?? new ShardLock(tenant, shard, this.#context.node.clock, this.#due);
     this.#locks.set(lock.key, lock);
     return lock;
   }
@@ -277,7 +274,7 @@ export class ShardLocks {
   #forgetRemoved(): boolean {
     let hasLeftovers = false;
     for (const lock of this.#locks.values()) {
-      if (!this.#removed.has(lock.owner)) continue;
+      if (!this.#removed.has(lock.tenant)) continue;
       if (lock.isBlank && !this.#busy.has(lock) && !this.#dueAt.has(lock)) this.#locks.delete(lock.key);
       else hasLeftovers = true;
     }
@@ -293,9 +290,9 @@ export class ShardLocks {
     const now = this.#now();
     if (this.#ahead.isDue && this.#windowOf("acquire ahead").requests === 0) this.#fillAhead(now);
     const due: ShardLock[] = [];
-    // A node that leaves need not remove its locks one by one, because the end of its session lease frees them all with
-    // one write. If the locks fit in one request, it still removes them once no actor runs, which saves their next
-    // owners a read of the lease.
+    // A node that leaves need not remove its locks one by one, because the end of its tenure frees them all with one
+    // write. If the locks fit in one request, it still removes them once no actor runs, which saves their next owners a
+    // read of the tenure.
     const hasMany = this.#locks.size > BATCH_ENTRIES;
     const keepsRecords = (hasMany || this.users > 0) && this.#context.isLeaving();
     for (const [lock, dueAt] of this.#dueAt) {
@@ -323,7 +320,7 @@ export class ShardLocks {
       // Lock more shards in one attempt the higher the latency is. With a distant store, a larger request costs less
       // time than another round trip.
       const room = Math.min(Math.max(AHEAD.least, this.#context.tenure.latencyMs), AHEAD.most);
-      this.#ahead.fill(room, (owner, shard) => this.#lockOf(owner, shard).acquireAhead());
+      this.#ahead.fill(room, (tenant, shard) => this.#lockOf(tenant, shard).acquireAhead());
       this.#aheadAt = now + AHEAD.pauseMs * this.#context.types();
     }
     this.#timer.ringBy(this.#aheadAt);
@@ -394,9 +391,9 @@ export class ShardLocks {
       else {
         const againAt = now + spread * Math.max(delayMs, now - begunAt);
         const expiresAt = expiries.get(lock) ?? Infinity;
-        // Try again when the holder's session lease expires, at the latest. If the lease had expired before this
-        // attempt, this node has failed to revoke it, usually because another node was revoking it at the same time.
-        // The lock is probably free then, so try again soon.
+        // Try again when the holder's tenure expires, at the latest. If the tenure had expired before this attempt,
+        // this node has failed to revoke it, usually because another node was revoking it at the same time. The lock is
+        // probably free then, so try again soon.
         this.#due(lock, Math.min(againAt, expiresAt > begunAt ? expiresAt : now + spread * (now - begunAt + 1)));
       }
     }
@@ -414,7 +411,7 @@ export class ShardLocks {
       const holder = holders[at] as Holder;
       const isHeld = () =>
         records.parse(lock.key, states[at] ?? null)?.tenure === holder.tenure &&
-        standingOf(holder, lock.ownerName).kind === "unknown";
+        standingOf(holder, lock.tenantName).kind === "unknown";
       if (!others.isMember(holder.tenure) || !unlessUnreadable(lock, isHeld)) lock.watch(undefined);
     }
   }
@@ -472,12 +469,12 @@ export class ShardLocks {
   /**
    * Makes one attempt to lock shards: loads their locks, checks the holders, and writes this node into the free locks.
    *
-   * @param expiries is filled with the times at which the session leases of the remaining holders can be revoked
+   * @param expiries is filled with the times at which the tenures of the remaining holders can be revoked
    */
   async #acquire(locks: readonly ShardLock[], expiries: Map<ShardLock, number>): Promise<void> {
     const { others, records, tenure } = this.#context;
-    // Make sure first that this node's session lease is stored and valid. If a lock named a lease that is not stored
-    // yet, another node would think that the lease has ended, and take the lock.
+    // Make sure first that this node's tenure is stored and valid. If a lock named a tenure that is not stored yet,
+    // another node would think that the tenure has ended, and take the lock.
     const term = await tenure.trusted();
     for (const lock of locks) lock.beginRequest();
     const sentAt = this.#now();
@@ -500,7 +497,7 @@ export class ShardLocks {
       // that was only to be taken over from a node that is down, and does not name that node.
       if (lock.phase !== "acquiring" || lock.refuses(holder)) continue;
       const { key } = lock;
-      const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.ownerName));
+      const standing = holder && unlessUnreadable(lock, () => standingOf(holder, lock.tenantName));
       if (holder === undefined || standing?.kind === "over") {
         const isTaken = lock.wasAskedFor && { isTaken: true as const };
         taken.set(lock, { key, version, state: records.format({ tenure: tenure.key, term: term.number, ...isTaken }) });
