@@ -1,3 +1,4 @@
+import type { ClusterSystem } from "@rollcall/cluster";
 import { sleep } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
 import { schedule } from "../src/index.js";
@@ -20,7 +21,7 @@ describe("a schedule", () => {
 
   it("stops at the end of its block with await using, and its name is then free", async () => {
     await using world = new JobWorld("* * * * * *");
-    const [system] = await world.form(2);
+    const [system] = (await world.startHosts(2)) as [ClusterSystem];
     let runs = 0;
     const use = async () => {
       await using _job = schedule(system, "report", "* * * * * *", () => void runs++);

@@ -6,18 +6,18 @@ import { presence, topic } from "../src/index.js";
 it("the last string of a topic does not keep the other strings of its batch alive", async () => {
   await using world = new Simulation();
   const [a, b] = await world.form(2);
-  const topics = Array.from({ length: 50 }, (_, index) => {
+  const topics = Array.from({ length: 200 }, (_, index) => {
     topic(b, `price:${index}`, { keepLast: true });
     return topic(a, `price:${index}`, { keepLast: true });
   });
   await world.clock.advance(1_000);
   const kept = await keptKilobytesOfEach(topics.length, async (index) => {
-    for (const text of ["x".repeat(200_000), `the last price of ${index}`]) void topics[index]?.publish(text);
+    for (const text of ["x".repeat(50_000), `the last price of ${index}`]) void topics[index]?.publish(text);
     await world.clock.advance(100);
     // A weak reference keeps its target until the turn of the event loop ends.
     await new Promise(setImmediate);
   });
-  expect(kept).toBeLessThan(100);
+  expect(kept).toBeLessThan(30);
 });
 
 it("a buffer in the presence of another node keeps no shared block alive", async () => {
