@@ -75,10 +75,10 @@ export class PresenceTable {
     const { key, node } = present;
     const before = this.find(node, id);
     if (before !== undefined && before.number >= number) return;
-    this.#byNode.set(node, (this.#byNode.get(node) ?? new Map<number, Entry>()).set(id, entry));
-    const ofKey = this.#byKey.get(key) ?? new Set<Present>();
+    this.#byNode.getOrInsertComputed(node, () => new Map()).set(id, entry);
+    const ofKey = this.#byKey.getOrInsertComputed(key, () => new Set<Present>());
     if (before !== undefined) ofKey.delete(before.present);
-    this.#byKey.set(key, ofKey.add(present));
+    ofKey.add(present);
     this.#onChange({ ...present, change: before === undefined ? "joined" : "updated", count: ofKey.size });
   }
 

@@ -106,7 +106,7 @@ function createSupervisor(discovery: ServiceDiscovery, options: SuperviseOptions
     if (state !== "live" && next === "live") liveSince = clock.now();
     state = next;
     // An error of a listener becomes an unhandled rejection and does not stop the supervision.
-    for (const listener of [...listeners]) void (async () => listener(status()))();
+    for (const listener of [...listeners]) void Promise.try(() => listener(status()));
   };
   const watchStatus = (listener: (status: SupervisionStatus) => void) => {
     listeners.add(listener);

@@ -158,7 +158,13 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
     [Symbol.asyncDispose]: () =>
       sessions.dispose(async () => {
         await uses.closed;
-        await within((async () => definition.dispose?.())(), timeoutMs, clock, name, "dispose");
+        await within(
+          Promise.try(() => definition.dispose?.()),
+          timeoutMs,
+          clock,
+          name,
+          "dispose",
+        );
       }),
   };
 }

@@ -47,7 +47,7 @@ export function keepRegistered(
     const call = <T>(what: string, step: Step<T>): Promise<T> => {
       const limit = openScope();
       const request = { signal: limit.signal, report, lost };
-      const calling = (async () => uses.during(request, () => step.call(steps, self, request)))();
+      const calling = Promise.try(() => uses.during(request, () => step.call(steps, self, request)));
       const ended: Promise<void> = ignore(calling).then(() => void pending.delete(ended));
       pending.add(ended);
       return within(calling, timeoutMs, clock, name, what).finally(limit.close);

@@ -155,7 +155,13 @@ export function defineLease<Handle>(definition: LeaseDefinition<Handle, unknown>
       const disposed = sessions.dispose(async () => {
         await Promise.all([...unreleased].map((lease) => lease.release()));
         calls.close();
-        await within((async () => definition.dispose?.())(), timeoutMs, clock, name, "dispose");
+        await within(
+          Promise.try(() => definition.dispose?.()),
+          timeoutMs,
+          clock,
+          name,
+          "dispose",
+        );
       });
       for (const lease of current.values())
         lease.lose(failure(name, "DISPOSED", `the lease of ${lease.key} ended with it.`));

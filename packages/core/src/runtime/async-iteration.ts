@@ -42,5 +42,5 @@ export async function ignore(promise: PromiseLike<unknown> | undefined): Promise
 }
 
 function returnIterator(iterator: AsyncIterator<unknown>): Promise<void> {
-  return ignore((async () => iterator.return?.())());
+  return ignore(Promise.try(() => iterator.return?.()));
 }

@@ -105,8 +105,7 @@ export class CallLog<Record extends CountedMethod> {
 
   #record(actorClass: string, method: string): Record {
     const key = `${actorClass} ${method}`;
-    const record = this.#records.get(key) ?? new this.#Record(actorClass, method, this);
-    this.#records.set(key, record);
+    const record = this.#records.getOrInsertComputed(key, () => new this.#Record(actorClass, method, this));
     return record;
   }
 

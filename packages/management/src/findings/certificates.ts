@@ -49,10 +49,14 @@ function expiries(nodes: readonly TlsNode[]): Finding[] {
     for (const { fingerprint, hasExpired } of node.expiring ?? []) {
       const authority = node.chain.find((each) => each.fingerprint === fingerprint);
       const key = `${authority?.fingerprint} ${hasExpired}`;
-      const group = groups.get(key) ?? { authority: authority?.subject, hasExpired, dates: [], of: [] };
+      const group = groups.getOrInsertComputed(key, () => ({
+        authority: authority?.subject,
+        hasExpired,
+        dates: [],
+        of: [],
+      }));
       group.dates.push((authority ?? node.certificate).expires);
       group.of.push(node);
-      groups.set(key, group);
     }
   }
   const findings = [...groups.values()]

@@ -77,7 +77,7 @@ export function groupAlike({ nodes, rows }: ReachabilityMatrix): Group[] {
     const row = rows[index]?.map((sight) => (sight === "self" ? itself : sight));
     const column = rows.map((observer, other) => (other === index ? itself : observer[index]));
     const key = `${row?.join()}|${column.join()}`;
-    groups.set(key, [...(groups.get(key) ?? []), index]);
+    groups.getOrInsert(key, []).push(index);
   }
   const found = [...groups.values()].map((indexes) => {
     const [first = 0, second] = indexes;

@@ -151,8 +151,7 @@ class SystemMetric {
     return this.#sources().flatMap(([own, reading]) => {
       const all = new Map<Labels | undefined, Labels>();
       return this.definition.read(reading).map(({ labels = {}, shared, suffix, value }) => {
-        const sharedLabels = all.get(shared) ?? { ...own, ...shared };
-        all.set(shared, sharedLabels);
+        const sharedLabels = all.getOrInsertComputed(shared, () => ({ ...own, ...shared }));
         return { value, labels, sharedLabels, ...(suffix && { metricName: `${this.name}${suffix}` }) };
       });
     });

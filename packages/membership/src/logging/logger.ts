@@ -44,8 +44,7 @@ export function boundedLogger(
   const total = { heldBack: 0 };
   const write = (level: keyof Logger) => (details: object, message: string) => {
     const now = clock.now();
-    const line = lines.get(message) ?? { since: now, written: 0, heldBack: 0 };
-    lines.set(message, line);
+    const line = lines.getOrInsertComputed(message, () => ({ since: now, written: 0, heldBack: 0 }));
     if (lines.size > MAX_MESSAGES) lines.delete(lines.keys().next().value as string);
     if (now - line.since >= rate.perMs) Object.assign(line, { since: now, written: 0 });
     if (line.written >= rate.lines) {

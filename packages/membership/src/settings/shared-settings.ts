@@ -80,13 +80,12 @@ export class SharedSettings {
       // The value is displayed, also on terminals.
       const there = given.slice(0, MAX_VALUE_LENGTH).replace(/\p{Cc}+/gu, " ");
       const key = `${setting} ${there}`;
-      const difference = this.#differences.get(key) ?? { setting, here, there, nodes: new Map() };
+      const difference = this.#differences.getOrInsertComputed(key, () => ({ setting, here, there, nodes: new Map() }));
       if (difference.nodes.size === 0) {
         const { advice, message } = setting.startsWith(SELECTION_PREFIX) ? DIFFERENT_SELECTION : DIFFERENT_SETTING;
         const details = { setting: `settings.${setting}`, here, there, peer: peer.toString(), advice };
         this.#logger.warn(details, message);
       }
-      this.#differences.set(key, difference);
       difference.nodes.set(peer.id, peer);
     }
   }

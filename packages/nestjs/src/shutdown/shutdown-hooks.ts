@@ -20,7 +20,7 @@ export function watchShutdownHooks(app: INestApplicationContext, add: AddWork): 
       const original = hook in target ? target[hook] : undefined;
       if (typeof original !== "function") continue;
       Reflect.set(target, hook, (...args: unknown[]) => {
-        const running = (async () => original.apply(target, args))();
+        const running = Promise.try(() => original.apply(target, args));
         add(running, `${target.constructor?.name}.${hook}`);
         return running;
       });

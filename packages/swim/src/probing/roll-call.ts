@@ -247,14 +247,13 @@ export class RollCall {
 
   #ask(member: Member, round: number | undefined): Question {
     const { exchanges, options, time } = this.#context;
-    const question: Question = this.#open.get(member) ?? {
+    const question: Question = this.#open.getOrInsertComputed(member, () => ({
       sequence: exchanges.open({ member, acked: (to) => this.#acked(member, question, to), nacked: () => {} }),
       askedAt: time.now,
       provesUntil: time.clockNow + noticeMs(options),
       earlier: [],
       isHeard: listenTo(this.#context, member),
-    };
-    this.#open.set(member, question);
+    }));
     sendPing(this.#context, member, question.sequence, round);
     return question;
   }

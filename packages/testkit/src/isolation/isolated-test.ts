@@ -22,11 +22,10 @@ export class IsolatedTest {
 
   /** @returns the name of the system in this test */
   adapt(name: string, settings: ClusterSettings): string {
-    const { discovery, system } = this.#systems.get(name) ?? {
+    const { discovery, system } = this.#systems.getOrInsertComputed(name, () => ({
       system: `${name.slice(0, KEPT_NAME_LENGTH)}.test-${this.#id}${this.#systems.size}`,
       discovery: inMemoryDiscovery(),
-    };
-    this.#systems.set(name, { discovery, system });
+    }));
     Object.assign(settings.node, { host: "127.0.0.1", port: 0, bindHost: undefined, bindPort: undefined });
     settings.development ??= false;
     settings.announce = true;
@@ -51,8 +50,12 @@ export class IsolatedTest {
   }
 
   #journalOf(backend: Backend, system: string): Journal {
-    const journal = this.#journals.get(backend) ?? { system, testId: this.#id, keys: [], isWritten: false };
-    this.#journals.set(backend, journal);
+    const journal = this.#journals.getOrInsertComputed(backend, () => ({
+      system,
+      testId: this.#id,
+      keys: [],
+      isWritten: false,
+    }));
     return journal;
   }
 

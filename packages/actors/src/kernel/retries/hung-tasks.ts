@@ -82,13 +82,12 @@ export class HungTasks {
 
   #pause(actor: string, task: string, blockedMs: number, limitMs: number): void {
     const now = this.#clock.now();
-    const tasks = this.#byActor.get(actor) ?? new Map<string, HungTask>();
+    const tasks = this.#byActor.getOrInsertComputed(actor, () => new Map<string, HungTask>());
     tasks.delete(task);
     // Begin the pause after the next attempts of the actor's other hung tasks, which would otherwise fill it.
     const from = Math.max(now, ...Array.from(tasks.values(), (other) => other.resumesAt + other.limitMs));
     const latest = now + PAUSE_FACTOR * MOST_FACTOR * this.#firstLimitMs;
     tasks.set(task, { limitMs, resumesAt: Math.min(from + PAUSE_FACTOR * blockedMs, latest) });
-    this.#byActor.set(actor, tasks);
     trim(tasks, REMEMBERED.tasks);
     trim(this.#byActor, REMEMBERED.actors);
   }

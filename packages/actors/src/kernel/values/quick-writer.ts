@@ -74,8 +74,7 @@ export class QuickWriter {
     for (const keys of shapes.slice(0, QUICK_SHAPES - this.#shapes)) {
       let branch = this.#root;
       for (const key of keys) {
-        const next = branch.next.get(key) ?? new Branch();
-        branch.next.set(key, next);
+        const next = branch.next.getOrInsertComputed(key, () => new Branch());
         branch = next;
       }
       branch.token = TOKEN.shape + this.#shapes++;

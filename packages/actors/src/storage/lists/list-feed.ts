@@ -40,9 +40,8 @@ export class ListFeed {
    * caller has to {@link leave} later.
    */
   static join(gate: OutputGate, name: string, pages: Pages, onChange: () => void): ListFeed {
-    const ofGate = feeds.get(gate) ?? new Map<string, ListFeed>();
-    const feed = ofGate.get(name) ?? new ListFeed(gate, name, pages);
-    feeds.set(gate, ofGate.set(name, feed));
+    const ofGate = feeds.getOrInsertComputed(gate, () => new Map<string, ListFeed>());
+    const feed = ofGate.getOrInsertComputed(name, () => new ListFeed(gate, name, pages));
     feed.#followers.add(onChange);
     return feed;
   }

@@ -25,8 +25,7 @@ export class PageCache {
   #bytes = 0;
 
   static of(pages: Pages): PageCache {
-    const cache = caches.get(pages) ?? new PageCache(pages);
-    caches.set(pages, cache);
+    const cache = caches.getOrInsertComputed(pages, () => new PageCache(pages));
     return cache;
   }
 

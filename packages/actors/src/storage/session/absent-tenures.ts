@@ -47,7 +47,7 @@ export class AbsentTenures {
 
   follow(tenure: string): void {
     if (!this.#followed.has(tenure)) this.#context.others.unwatch(tenure);
-    this.#followed.set(tenure, this.#followed.get(tenure) ?? { dueAt: -Infinity, attempts: 0 });
+    this.#followed.getOrInsert(tenure, { dueAt: -Infinity, attempts: 0 });
     if (!this.#isBusy) this.#timer.ringBy(this.#context.node.clock.now());
   }
 

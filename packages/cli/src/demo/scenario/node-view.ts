@@ -141,9 +141,7 @@ export class NodeView {
   }
 
   #saw(address: string, sighting: Sighting): void {
-    const history = this.history.get(address) ?? [];
-    history.push(sighting);
-    this.history.set(address, history);
+    this.history.getOrInsert(address, []).push(sighting);
   }
 
   #leads(address: string | undefined): NodeEvent[] {

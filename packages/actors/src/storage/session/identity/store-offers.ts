@@ -75,8 +75,7 @@ export function choose(offers: Iterable<Offer>): { readonly tag: Tag; readonly i
   const tallies = new Map<Tag, { tag: Tag; settled: number; offered: number }>();
   for (const offer of offers) {
     if (!("tag" in offer)) continue;
-    const tally = tallies.get(offer.tag) ?? { tag: offer.tag, settled: 0, offered: 0 };
-    tallies.set(offer.tag, tally);
+    const tally = tallies.getOrInsertComputed(offer.tag, () => ({ tag: offer.tag, settled: 0, offered: 0 }));
     tally[offer.kind === "offered" ? "offered" : "settled"]++;
   }
   const order = (one: string, other: string) => Number(one > other) - Number(one < other);
