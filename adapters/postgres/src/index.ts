@@ -9,7 +9,7 @@ export { postgresAdapter } from "./backend/description.js";
 export { postgresDiscovery } from "./discovery.js";
 export { type PostgresLeaseOptions, postgresLease } from "./lease.js";
 export type { PostgresDiscoveryOptions } from "./options.js";
-export type { PostgresClient } from "./server/server.js";
+export type { PostgresClient } from "./server/options.js";
 export { createLeaseTableSql, createTableSql, type PostgresTable } from "./server/table.js";
 export { type PostgresStoreOptions, postgresStore } from "./store/store.js";
 export { createStoreTablesSql, type PostgresStoreTables } from "./store/tables.js";

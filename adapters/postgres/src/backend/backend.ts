@@ -3,13 +3,11 @@ import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";
 import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
-import type { PostgresDiscoveryOptions } from "../options.js";
+import { type PostgresServerOptions, SERVER_RULES } from "../server/options.js";
 import { type PostgresStoreOptions, storeOn } from "../store/store.js";
 
-type Shared = "clock" | "createTable" | "password" | "random" | "schema" | "tls";
-
 /** Options of {@link postgresBackend}. */
-export interface PostgresBackendOptions extends Pick<PostgresDiscoveryOptions, Shared> {
+export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "pool" | "url"> {
   /** Server as `postgres://user:password@host:port/database`, with the parameters of libpq. Required without `pool`. */
   readonly url?: string | undefined;
   /** `Pool` of the package `pg` to use instead of new connections. It stays open. */
@@ -24,7 +22,7 @@ export interface PostgresBackendOptions extends Pick<PostgresDiscoveryOptions, S
 }
 
 const OWNER = "postgresBackend";
-const NAMES = ["url", "pool", "service", "password", "tls", "schema", "createTable", "timeoutMs"];
+const NAMES = ["service", ...Object.keys(SERVER_RULES), "timeoutMs"];
 /** A lease needs time for several attempts to renew it. */
 const LEASE_TIMEOUT_MS = POSTGRES_LEASE_DEFAULTS.ttlMs / 6;
 
