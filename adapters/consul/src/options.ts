@@ -221,6 +221,14 @@ export type CheckedOptions = Omit<ConsulDiscoveryOptions, Defaulted> &
     readonly servers: Servers;
   };
 
+/** How options are checked. */
+interface Check {
+  /** The name of the factory, for error messages. */
+  readonly owner: string;
+  /** Set by the factory of a backend, because a program can change the variables until the system starts. */
+  readonly ignoresVariables?: boolean;
+}
+
 const OWNER = "consulDiscovery";
 /** The lowest `ttlMs` that is accepted, in milliseconds. */
 const SHORTEST_CHECK_MS = 100;
@@ -229,7 +237,7 @@ const CATALOG_TTL_MS = 20_000;
 
 const text: OptionRule = { what: "a string that is not empty", holds: isVisibleText };
 
-const RULES: OptionRules<ConsulDiscoveryOptions> = {
+export const RULES: OptionRules<ConsulDiscoveryOptions> = {
   service: { what: "the name of a service in Consul", holds: isVisibleText, isRequired: true },
   url: URL_RULE,
   token: {
@@ -269,27 +277,29 @@ const RULES: OptionRules<ConsulDiscoveryOptions> = {
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was
  */
-export function checkOptions(options: WithServers<ConsulDiscoveryOptions>): CheckedOptions {
-  const checked = checkConnection(OWNER, options, RULES, {
+export function checkOptions(options: WithServers<ConsulDiscoveryOptions>, how: Check = { owner: OWNER }): CheckedOptions {
+  const { owner } = how;
+  const checked = checkConnection(how, options, RULES, {
     ...CONSUL_DEFAULTS,
     ...(options?.register === "catalog" && { ttlMs: CATALOG_TTL_MS }),
   });
   const { client, register, check, ttlMs, checkIntervalMs } = checked;
   // The client has no methods for some requests, such as a registration with a weight.
   const isWhole = client === undefined || (client._put && (checked.peer === undefined || client._get));
-  requireOption(OWNER, "client", Boolean(isWhole), "a client of the package consul");
-  if (register !== "agent" || checked.peer !== undefined) refuseIgnoredScope(OWNER, client, checked.partition);
-  requireOption(OWNER, "check", register === "agent" || check === "ttl", '"ttl" with register: "catalog"');
+  requireOption(owner, "client", Boolean(isWhole), "a client of the package consul");
+  if (register !== "agent" || checked.peer !== undefined) refuseIgnoredScope(owner, client, checked.partition);
+  requireOption(owner, "check", register === "agent" || check === "ttl", '"ttl" with register: "catalog"');
   const isOften = check === "tcp" || checkIntervalMs < ttlMs / 2;
-  requireOption(OWNER, "checkIntervalMs", isOften, `less than half of ttlMs, which is ${ttlMs}`);
+  requireOption(owner, "checkIntervalMs", isOften, `less than half of ttlMs, which is ${ttlMs}`);
   return checked;
 }
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was */
 export function checkLeaseOptions(
   options: WithServers<ConsulLeaseOptions>,
+  how: Check = { owner: "consulLease" },
 ): CheckedOptions & Required<Pick<ConsulLeaseOptions, "prefix">> {
-  const owner = "consulLease";
+  const { owner } = how;
   const { service, url, token, tls, client, namespace, partition, timeoutMs, clock, random } = RULES;
   const rules: OptionRules<ConsulLeaseOptions> = {
     service,
@@ -309,7 +319,7 @@ export function checkLeaseOptions(
     // Consul allows no longer lock delay.
     ttlMs: millisecondsRule(10_000, 60_000),
   };
-  const checked = checkConnection(owner, options, rules, CONSUL_LEASE_DEFAULTS);
+  const checked = checkConnection(how, options, rules, CONSUL_LEASE_DEFAULTS);
   const isWhole = checked.client === undefined || (checked.client._put && checked.client._get);
   requireOption(owner, "client", Boolean(isWhole), "a client of the package consul");
   refuseIgnoredScope(owner, checked.client, checked.partition);
@@ -318,27 +328,29 @@ export function checkLeaseOptions(
 
 /** Checks what discoveries and leases share, and adds the defaults. */
 function checkConnection<Options extends ConnectionOptions, Defaults extends Partial<Options> & { url: string }>(
-  owner: string,
+  { owner, ignoresVariables }: Check,
   options: Options,
   rules: OptionRules<Options>,
   defaults: Defaults,
 ) {
   const isGiven = options?.url !== undefined || options?.client !== undefined;
-  const environment: Environment = isGiven ? {} : readEnvironment(owner, process.env);
+  const environment: Environment = isGiven || ignoresVariables ? {} : readEnvironment(owner, process.env);
   const checked = readOptions(owner, options, rules, { ...defaults, ...environment });
   const { url, tls, token } = checked as ConnectionOptions;
   const servers = new Servers(urlsIn(url).map((each) => each.trim()));
   refuseWithClient(owner, options, ["url", "tls", "namespace"]);
   const source = environment.url === undefined ? "url" : "CONSUL_HTTP_ADDR";
   const isSecure = servers.urls.every((each) => /^(https|unix):/i.test(each));
-  requireOption(owner, source, tls === undefined || isSecure, "an https: URL when tls is given");
+  // CONSUL_HTTP_ADDR may still provide an https: URL.
+  const isUrlOpen = ignoresVariables === true && !isGiven;
+  requireOption(owner, source, tls === undefined || isSecure || isUrlOpen, "an https: URL when tls is given");
   if (typeof tls === "object") {
     checkTlsNames(`${owner}: tls`, tls);
     const isPair = (tls.cert === undefined) === (tls.key === undefined);
     requireOption(owner, "tls", isPair, "given both cert and key, or neither");
   }
   refuseQueries(owner, source, servers.urls);
-  if (options?.url !== undefined) warnOfVariablesBesideUrl(servers.urls, options);
+  if (options?.url !== undefined && !ignoresVariables) warnOfVariablesBesideUrl(servers.urls, options);
   const { auth } = environment;
   const names = settingNames(options, environment);
   return { ...checked, ...(token !== undefined && { token: tokenText(token) }), auth, names, servers };

@@ -55,13 +55,13 @@ export interface CheckedOptions extends Server {
 export function checkOptions(options: PostgresDiscoveryOptions): CheckedOptions {
   const checked = readOptions(OWNER, options, RULES, POSTGRES_DEFAULTS);
   const server = serverOf(OWNER, options, checked, instanceTable(checked));
-  const max: unknown = Object(Reflect.get(checked.pool ?? {}, "options")).max;
-  requireOption(
-    OWNER,
-    "pool",
-    max !== 1,
-    "a Pool whose max is at least 2, because a subscription occupies a connection",
-  );
+  checkPoolSize(OWNER, checked.pool);
   const { table: channel, ttlMs } = checked;
   return { ...server, channel, ttlMs };
+}
+
+/** @throws DiscoveryError `INVALID_OPTION` if a subscription would occupy the whole pool */
+export function checkPoolSize(owner: string, pool: object | undefined): void {
+  const max: unknown = Object(Reflect.get(pool ?? {}, "options")).max;
+  requireOption(owner, "pool", max !== 1, "a Pool whose max is at least 2, because a subscription occupies a connection");
 }

@@ -1,8 +1,9 @@
+import { type OptionRules, readOptions } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { createDiscovery } from "../discovery/discovery.js";
 import { kubernetesLease } from "../lease/kubernetes-lease.js";
-import type { KubernetesLeaseOptions } from "../lease/lease-options.js";
-import type { KubernetesDiscoveryOptions } from "../options.js";
+import { checkLeaseOptions, type KubernetesLeaseOptions } from "../lease/lease-options.js";
+import { checkOptions, type KubernetesDiscoveryOptions, RULES } from "../options.js";
 
 /** Options of `kubernetesBackend`: those of `kubernetesDiscovery`, and these. */
 export interface KubernetesBackendOptions extends Omit<KubernetesDiscoveryOptions, "service"> {
@@ -12,19 +13,33 @@ export interface KubernetesBackendOptions extends Omit<KubernetesDiscoveryOption
   readonly lease?: Partial<KubernetesLeaseOptions> | undefined;
 }
 
+const OWNER = "kubernetesBackend";
+/** Stands for the name of the system, which is known only at the start. */
+const ANY_SYSTEM = "system";
+const BACKEND_RULES: OptionRules<KubernetesBackendOptions> = {
+  ...RULES,
+  service: { ...RULES.service, holds: (value) => value === null || RULES.service.holds(value) },
+  // `condition && { … }` can give a boolean, which sets no option.
+  lease: { what: "an object", holds: (value) => ["object", "boolean"].includes(typeof value), isSecret: true },
+};
 const SHARED = ["namespace", "kubeconfig", "context", "serviceAccountPath", "clock", "random"] as const;
 
 /**
- * Discovery and leases, for `settings.backend`. It has no store. The start of the system throws `INVALID_OPTION` for an
- * invalid option.
+ * Discovery and leases, for `settings.backend`. It has no store.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
-export function kubernetesBackend({ lease: own, service: given, ...options }: KubernetesBackendOptions = {}): Backend {
+export function kubernetesBackend(all: KubernetesBackendOptions = {}): Backend {
+  const { lease: own, service: given, ...options } = readOptions(OWNER, all, BACKEND_RULES, {});
   const shared = Object.fromEntries(SHARED.map((name) => [name, options[name]]));
+  const ofDiscovery = (service: string) => (options.labelSelector === undefined ? { ...options, service } : options);
+  checkOptions(ofDiscovery(ANY_SYSTEM), OWNER);
+  checkLeaseOptions({ ...shared, service: ANY_SYSTEM, ...own }, `${OWNER}: lease`);
   return defineBackend({
     name: "kubernetes",
     open({ system }) {
       const service = given ?? system;
-      const discovery = createDiscovery(options.labelSelector === undefined ? { ...options, service } : options);
+      const discovery = createDiscovery(ofDiscovery(service));
       const lease = kubernetesLease({ ...shared, service, ...own });
       return { discovery, lease, selection: { labelSelector: describeSelector(options.labelSelector) } };
     },

@@ -26,7 +26,6 @@ export const KUBERNETES_LEASE_DEFAULTS = Object.freeze({
 export type CheckedLeaseOptions = Omit<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS> &
   Required<Pick<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS>>;
 
-const OWNER = "kubernetesLease";
 
 const { context, kubeconfig, namespace, serviceAccountPath, service, timeoutMs } = RULES;
 const LEASE_RULES: OptionRules<KubernetesLeaseOptions> = {
@@ -41,11 +40,11 @@ const LEASE_RULES: OptionRules<KubernetesLeaseOptions> = {
 };
 
 /** @throws DiscoveryError `INVALID_OPTION`, naming the option */
-export function checkLeaseOptions(options: KubernetesLeaseOptions): CheckedLeaseOptions {
-  const checked = readOptions(OWNER, options, LEASE_RULES, KUBERNETES_LEASE_DEFAULTS);
+export function checkLeaseOptions(options: KubernetesLeaseOptions, owner = "kubernetesLease"): CheckedLeaseOptions {
+  const checked = readOptions(owner, options, LEASE_RULES, KUBERNETES_LEASE_DEFAULTS);
   const longestMs = checked.ttlMs / 6;
   const timeoutMs = options.timeoutMs ?? Math.min(checked.timeoutMs, longestMs);
   const what = `at most a sixth of ttlMs (${checked.ttlMs})`;
-  requireOption(OWNER, "timeoutMs", timeoutMs <= longestMs, what);
+  requireOption(owner, "timeoutMs", timeoutMs <= longestMs, what);
   return { ...checked, timeoutMs };
 }

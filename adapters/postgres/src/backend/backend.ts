@@ -1,10 +1,12 @@
-import { checkOptionNames, requireOption } from "@rollcall/core/adapter";
+import { checkOptionNames, type OptionRules, readOptions, requireOption } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";
 import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
-import { type PostgresServerOptions, SERVER_RULES } from "../server/options.js";
-import { type PostgresStoreOptions, storeOn } from "../store/store.js";
+import { checkPoolSize } from "../options.js";
+import { checkUrl } from "../url/destination.js";
+import { checkAccess, type PostgresServerOptions, SERVER_RULES, SERVICE_RULE, TIMEOUT_RULE } from "../server/options.js";
+import { POOL_RULE, type PostgresStoreOptions, storeOn } from "../store/store.js";
 
 /** Options of {@link postgresBackend}. */
 export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "pool" | "url"> {
@@ -22,22 +24,32 @@ export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "poo
 }
 
 const OWNER = "postgresBackend";
-const NAMES = ["service", ...Object.keys(SERVER_RULES), "timeoutMs"];
+const RULES: OptionRules<PostgresBackendOptions> = {
+  service: SERVICE_RULE,
+  ...SERVER_RULES,
+  pool: POOL_RULE,
+  timeoutMs: TIMEOUT_RULE,
+};
 /** A lease needs time for several attempts to renew it. */
 const LEASE_TIMEOUT_MS = POSTGRES_LEASE_DEFAULTS.ttlMs / 6;
 
 /**
- * Discovery, leases and a store in one database, for `settings.backend`. They share their connections.
+ * Discovery, leases and a store in one database, for `settings.backend`. They share their connections. The start of
+ * the system reads the environment variables, and checks the parts of the URL whose effect depends on them.
  *
- * @throws DiscoveryError `INVALID_OPTION`, naming the option. The start of the system throws it for invalid values
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresBackend(options: PostgresBackendOptions): Backend {
-  if (typeof options === "object") checkOptionNames(OWNER, { ...options }, NAMES);
+  if (typeof options === "object") checkOptionNames(OWNER, { ...options }, Object.keys(RULES));
   const advice = "given, unless pool is. Check that its environment variable is set";
   requireOption(OWNER, "url", Boolean(Object(options).url || Object(options).pool), advice);
   const { service, ...shared } = options as PostgresBackendOptions &
     Pick<PostgresStoreOptions, "pool" | "timeoutMs" | "url">;
-  const { timeoutMs } = shared;
+  readOptions<PostgresBackendOptions, object>(OWNER, { ...shared, service: service ?? undefined }, RULES, {});
+  checkAccess(OWNER, shared);
+  checkPoolSize(OWNER, shared.pool);
+  const { timeoutMs, tls, url } = shared;
+  if (url !== undefined) checkUrl(OWNER, url, tls);
   return defineBackend({
     name: "postgres",
     open(node) {

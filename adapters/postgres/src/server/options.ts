@@ -1,10 +1,12 @@
 import {
   ADAPTER_RULES,
   type AdapterOptions,
+  checkTlsNames,
   DAY_MS,
   type OptionRule,
   type OptionRules,
   optionRule,
+  requireOption,
   tlsRule,
 } from "@rollcall/core/adapter";
 import type { PostgresTls } from "../url/encryption.js";
@@ -77,3 +79,16 @@ export const SERVER_RULES: OptionRules<PostgresServerOptions> = {
   createTable: optionRule.flag,
   ...ADAPTER_RULES,
 };
+
+/**
+ * Checks what {@link SERVER_RULES} cannot: the options that a pool replaces, and the names in `tls`.
+ *
+ * @param given the options of the caller, without defaults
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
+ */
+export function checkAccess(owner: string, given: PostgresServerOptions): void {
+  for (const name of ["url", "password", "tls"] as const) {
+    requireOption(owner, name, !given.pool || given[name] === undefined, "left out with pool: give it to that pool");
+  }
+  if (given.tls) checkTlsNames(`${owner}: tls`, given.tls);
+}

@@ -46,7 +46,19 @@ const PASSED_ON = [
  * @throws DiscoveryError `INVALID_OPTION`, naming the parameter or variable
  */
 export function destinationOf(owner: string, url: string | undefined, tls: PostgresTls | undefined): Destination {
-  const parameters = parametersOf(owner, String(url ?? "postgres://"), process.env);
+  return readDestination(parametersOf(owner, String(url ?? "postgres://"), process.env), url, tls);
+}
+
+/**
+ * Refuses a URL that is invalid with any environment variables. It reads none of them.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the parameter
+ */
+export function checkUrl(owner: string, url: string, tls: PostgresTls | undefined): void {
+  readDestination(parametersOf(owner, String(url), undefined), url, tls);
+}
+
+function readDestination(parameters: Parameters, url: string | undefined, tls: PostgresTls | undefined): Destination {
   const { get, oneOf } = parameters;
   oneOf("gssencmode", "disable", "prefer");
   const seconds = Number(get("connect_timeout") ?? 0);
@@ -72,7 +84,8 @@ function hostsOf(parameters: Parameters, defaultHost: string): Host[] {
   const ports = list("port");
   const length = names.length || addresses.length || 1;
   parameters.check("hostaddr", [0, length].includes(addresses.length), "one address for each host");
-  parameters.check("port", [0, 1, length].includes(ports.length), "one port, or one for each host");
+  const hasPorts = [0, 1, length].includes(ports.length) || parameters.isOpen("host");
+  parameters.check("port", hasPorts, "one port, or one for each host");
   return Array.from({ length }, (_, index) => {
     const hostaddr = addresses[index]?.trim() || undefined;
     const host = names[index]?.trim() || hostaddr || defaultHost;
