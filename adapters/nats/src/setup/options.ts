@@ -132,6 +132,8 @@ const RULES: OptionRules<NatsDiscoveryOptions> = {
 export function checkOptions(options: NatsDiscoveryOptions): CheckedOptions {
   const { url, ...checked } = readOptions(OWNER, options, RULES, NATS_DEFAULTS);
   refuseWithClient(OWNER, options, ["url", "auth", "tls"]);
+  const isConnection = !checked.client || typeof checked.client.getServer === "function";
+  requireOption(OWNER, "client", isConnection, "a connection to NATS. If it comes from connect(), await that call");
   const servers = readServers(url) as string[];
   const overWebSocket = servers.filter(isWebSocket);
   const isUniform = [0, servers.length].includes(overWebSocket.length);
