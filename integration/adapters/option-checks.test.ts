@@ -56,8 +56,9 @@ function expectEachOptionChecked(owner: string, createWith: (options: object) =>
 afterEach(() => void vi.unstubAllEnvs());
 
 describe("the factory of a backend", () => {
-  it.each(Object.keys(BACKENDS) as Name[])("%s refuses an unknown option, and an invalid value of each option", (name) =>
-    expectEachOptionChecked(name, (options) => create(name, options)),
+  it.each(Object.keys(BACKENDS) as Name[])(
+    "%s refuses an unknown option, and an invalid value of each option",
+    (name) => expectEachOptionChecked(name, (options) => create(name, options)),
   );
 
   it.each<Name>(["consulBackend", "etcdBackend", "kubernetesBackend"])("%s checks each option in lease, too", (name) =>
@@ -70,7 +71,11 @@ describe("the factory of a backend", () => {
     ["consulBackend", { url: "http://127.0.0.1:1", tls: {} }, "url must be an https: URL"],
     ["consulBackend", { tls: { cA: "" } }, "tls has no option cA"],
     ["etcdBackend", { srvName: "blue" }, "srvName must be left out without srv"],
-    ["etcdBackend", { url: "http://127.0.0.1:1", lease: { srv: "example.com" } }, "lease: url must be left out with srv"],
+    [
+      "etcdBackend",
+      { url: "http://127.0.0.1:1", lease: { srv: "example.com" } },
+      "lease: url must be left out with srv",
+    ],
     ["kubernetesBackend", { port: 7337, portName: "cluster" }, "portName must be left out"],
     ["kubernetesBackend", { labelSelector: "app=shop", service: "Shop" }, "service must be"],
     ["kubernetesBackend", { lease: { timeoutMs: 9_000 } }, "lease: timeoutMs must be at most a sixth"],
@@ -101,13 +106,16 @@ describe("the factory of a backend", () => {
     ["postgresBackend", { url: "postgres:///shop?port=1,2" }, "PGHOST", "", "127.0.0.1,127.0.0.2"],
     ["postgresBackend", { url: `${POSTGRES}?sslnegotiation=direct&sslmode=prefer` }, "PGSSLROOTCERT", "", "system"],
     ["postgresBackend", { url: `${POSTGRES}?pgbouncer=true?sslmode=require` }, "PGSSLMODE", "", "verify-full"],
-  ])("%s with %j leaves %s to the start, because a program can set it later", async (name, options, variable, wrong, right) => {
-    vi.stubEnv(variable, wrong);
-    const backend = create(name, options);
-    expect(outcomeOf(() => start(backend))).toContain("INVALID_OPTION");
-    vi.stubEnv(variable, right);
-    await start(backend);
-  });
+  ])(
+    "%s with %j leaves %s to the start, because a program can set it later",
+    async (name, options, variable, wrong, right) => {
+      vi.stubEnv(variable, wrong);
+      const backend = create(name, options);
+      expect(outcomeOf(() => start(backend))).toContain("INVALID_OPTION");
+      vi.stubEnv(variable, right);
+      await start(backend);
+    },
+  );
 });
 
 it.each<[string, Factory]>([

@@ -7,7 +7,7 @@ import { DNS_DEFAULTS } from "../../adapters/dns/src/options.ts";
 import { ETCD_DEFAULTS, ETCD_LEASE_DEFAULTS } from "../../adapters/etcd/src/options.ts";
 import { EXEC_DEFAULTS } from "../../adapters/exec/src/options.ts";
 import { HTTP_DEFAULTS } from "../../adapters/http/src/options.ts";
-import { KUBERNETES_LEASE_DEFAULTS } from "../../adapters/kubernetes/src/lease/lease-options.ts";
+import { KUBERNETES_LEASE_DEFAULTS } from "../../adapters/kubernetes/src/lease/options.ts";
 import { KUBERNETES_DEFAULTS } from "../../adapters/kubernetes/src/options.ts";
 import { MDNS_DEFAULTS } from "../../adapters/mdns/src/options.ts";
 import { NATS_DEFAULTS } from "../../adapters/nats/src/setup/options.ts";

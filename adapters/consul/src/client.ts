@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { type ClientRequest, Agent as HttpAgent, type IncomingMessage } from "node:http";
 import { shownUrl } from "@rollcall/core/adapter";
 import Consul from "consul";
-import { MAX_RESPONSE_MIB, RESPONSE_TOO_LARGE } from "./consul-error.js";
+import { MAX_RESPONSE_MIB, RESPONSE_TOO_LARGE } from "./failures.js";
 import type { CheckedOptions, ConsulClient } from "./options.js";
 import { TlsAgent } from "./tls-agent.js";
 

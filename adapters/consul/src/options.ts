@@ -277,7 +277,10 @@ export const RULES: OptionRules<ConsulDiscoveryOptions> = {
  *
  * @throws DiscoveryError `INVALID_OPTION`, naming the option or variable, and never what a secret one was
  */
-export function checkOptions(options: WithServers<ConsulDiscoveryOptions>, how: Check = { owner: OWNER }): CheckedOptions {
+export function checkOptions(
+  options: WithServers<ConsulDiscoveryOptions>,
+  how: Check = { owner: OWNER },
+): CheckedOptions {
   const { owner } = how;
   const checked = checkConnection(how, options, RULES, {
     ...CONSUL_DEFAULTS,

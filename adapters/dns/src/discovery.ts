@@ -16,8 +16,8 @@ import { type ResolverConfig, readResolvConf } from "./net/resolv-conf.js";
 import { type CheckedOptions, checkOptions, DNS_DEFAULTS, type DnsDiscoveryOptions } from "./options.js";
 import { AddressBook } from "./resolve/address-book.js";
 import { type Deadline, withDeadline } from "./resolve/ask.js";
+import { QueryError } from "./resolve/failures.js";
 import { listAddresses, listServices, type Problem } from "./resolve/listing.js";
-import { QueryError } from "./resolve/query-error.js";
 
 const FILE = process.platform === "win32" ? `${process.env.SystemRoot}\\System32\\drivers\\etc\\hosts` : "/etc/hosts";
 
@@ -26,6 +26,20 @@ type Report = SessionRequest["report"];
 const SOCKETS: Transport = Object.freeze({ udp: udpExchange, tcp: tcpExchange });
 /** Added to core's timeout, so that the adapter's timeout comes first. Its error names the silent server. */
 const CORE_GRACE_MS = 500;
+
+/**
+ * Lists what the DNS has: with `{ name }` the SRV records, whose priority, weight and target are in the metadata; with
+ * `{ name, port }` the addresses. It cannot announce.
+ *
+ * A subscription queries again when the shortest TTL has passed, and keeps no socket open in between. A name that does
+ * not exist is an empty listing. Fails with `TIMED_OUT` if no server answers, `UNAVAILABLE` if none can, `FORBIDDEN` if
+ * they refuse, and `INVALID_RESPONSE` if the answers are invalid. All of these are retried.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
+ */
+export function dnsDiscovery(options: DnsDiscoveryOptions): DefinedDiscovery {
+  return createDiscovery(options);
+}
 
 /** @param transport replaced in tests */
 export function createDiscovery(options: DnsDiscoveryOptions, transport: Transport = SOCKETS): DefinedDiscovery {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { leaseName } from "../src/lease/kubernetes-lease.js";
+import { leaseName } from "../src/lease/lease.js";
 
 /** What Kubernetes allows: lower-case letters, digits, hyphens and dots. */
 const SUBDOMAIN = /^(?=.{1,253}$)[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*$/;

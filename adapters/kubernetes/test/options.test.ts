@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { kubernetesDiscovery } from "../src/index.js";
-import { checkLeaseOptions } from "../src/lease/lease-options.js";
+import { checkLeaseOptions } from "../src/lease/options.js";
 import { checkOptions, KUBERNETES_DEFAULTS, type KubernetesDiscoveryOptions } from "../src/options.js";
 
 describe("options", () => {

@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { rbacRule } from "../src/api/api-error.js";
+import { rbacRule } from "../src/api/failures.js";
 import { LEASES } from "../src/lease/lease-objects.js";
 import { checkOptions } from "../src/options.js";
 import { endpointSlices } from "../src/resources/endpoint-slices.js";

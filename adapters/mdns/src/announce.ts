@@ -10,7 +10,7 @@ import { AnnouncedService } from "./announce/announced-service.js";
 import { isLoopback, isWildcard } from "./dns/address.js";
 import { readTxt } from "./dns/txt.js";
 import { describeInstance, type ResolveHost, txtOf } from "./instance-description.js";
-import { noLink } from "./net/link-error.js";
+import { noLink } from "./net/failures.js";
 import type { Link, Network } from "./net/network.js";
 import type { CheckedOptions } from "./options.js";
 

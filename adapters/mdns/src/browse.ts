@@ -9,7 +9,7 @@ import {
 import { RecentRemovals } from "@rollcall/core/adapter";
 import { Browser } from "./browse/browser.js";
 import { serviceType } from "./dns/names.js";
-import { noLink } from "./net/link-error.js";
+import { noLink } from "./net/failures.js";
 import type { Network } from "./net/network.js";
 import type { CheckedOptions } from "./options.js";
 

@@ -16,6 +16,20 @@ import { checkOptions, type NatsDiscoveryOptions } from "./setup/options.js";
 import { allStepsMs, type Setup } from "./setup/setup.js";
 import { subjectsOf } from "./wire/messages.js";
 
+/**
+ * Finds and announces instances of a service among the clients of the same NATS servers.
+ *
+ * Each subscription, lookup and announcement has its own connection, unless `client` is given. A subscription fails
+ * with `UNAVAILABLE` or `TIMED_OUT` if its connection is lost or the server stops answering, with `UNAUTHENTICATED`
+ * or `FORBIDDEN` if the server rejects it, and with `MISCONFIGURED` if TLS is not possible. An announcement
+ * reconnects by itself, and reports the reason.
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
+ */
+export function natsDiscovery(options: NatsDiscoveryOptions): DefinedDiscovery & Announcer {
+  return createDiscovery(options);
+}
+
 /** @param open replaced in tests */
 export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);

@@ -63,5 +63,10 @@ export function checkOptions(options: PostgresDiscoveryOptions): CheckedOptions 
 /** @throws DiscoveryError `INVALID_OPTION` if a subscription would occupy the whole pool */
 export function checkPoolSize(owner: string, pool: object | undefined): void {
   const max: unknown = Object(Reflect.get(pool ?? {}, "options")).max;
-  requireOption(owner, "pool", max !== 1, "a Pool whose max is at least 2, because a subscription occupies a connection");
+  requireOption(
+    owner,
+    "pool",
+    max !== 1,
+    "a Pool whose max is at least 2, because a subscription occupies a connection",
+  );
 }

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Store } from "@rollcall/core/store";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { toError } from "../src/errors.js";
+import { toError } from "../src/failures.js";
 import { type SqliteStoreOptions, sqliteStore } from "../src/index.js";
 
 const collection = "shop/cart";

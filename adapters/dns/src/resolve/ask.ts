@@ -2,7 +2,7 @@ import { randomInt } from "node:crypto";
 import { type Clock, type Endpoint, formatEndpoint, sleep } from "@rollcall/core";
 import type { Transport } from "../net/exchange.js";
 import { decode, encodeQuery, type Question } from "../wire/message.js";
-import { causedBy, combined, QueryError, socketError } from "./query-error.js";
+import { causedBy, combined, QueryError, socketError } from "./failures.js";
 import { type Answer, type Reply, readReply } from "./reply.js";
 
 interface AskServerOptions {

@@ -1,7 +1,7 @@
 import type { Question } from "../wire/message.js";
 import { nameKey } from "../wire/names.js";
 import { type AskOptions, ask } from "./ask.js";
-import { QueryError } from "./query-error.js";
+import { QueryError } from "./failures.js";
 import type { Answer } from "./reply.js";
 
 /** The usual limit of resolvers. */

@@ -2,7 +2,7 @@ import type { Clock } from "@rollcall/core";
 import type { AddressRecord } from "../wire/message.js";
 import { nameKey } from "../wire/names.js";
 import type { AddressBook, Entry, Family } from "./address-book.js";
-import { QueryError } from "./query-error.js";
+import { QueryError } from "./failures.js";
 import type { Resolve } from "./resolver.js";
 
 /** Most concurrent address queries. */

@@ -1,6 +1,6 @@
 import { type KubernetesObject, parseJson } from "../resources/kubernetes-objects.js";
-import { type Asked, refusal, type Status } from "./api-error.js";
 import { ApiRequests, type ApiRequestsOptions, invalidAnswer, refusalOf, textOf } from "./api-requests.js";
+import { type Asked, refusal, type Status } from "./failures.js";
 import { LineReader } from "./json-lines.js";
 
 /** Objects per page. Pages bound the server's memory and ours. */

@@ -3,8 +3,8 @@ import { limitedBody } from "@rollcall/core/adapter";
 import type { Connection, LoadConnection } from "../credentials/connection.js";
 import { parseJson } from "../resources/kubernetes-objects.js";
 import { type ApiResource, pathOf } from "../resources/resource.js";
-import { type Asked, refusal, type Status, withoutEtcd } from "./api-error.js";
 import { Agents, type Answer, exchange } from "./exchange.js";
+import { type Asked, refusal, type Status, withoutEtcd } from "./failures.js";
 import { RetryAfter } from "./retry-after.js";
 
 /** Size limit of an answer, in bytes. One object has at most two million. */

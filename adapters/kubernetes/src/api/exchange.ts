@@ -2,7 +2,7 @@ import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type In
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { type Clock, DiscoveryError, type Timer } from "@rollcall/core";
 import { scheduleTimeout, tlsOptions } from "@rollcall/core/adapter";
-import { type Asked, connectionTrouble } from "./api-error.js";
+import { type Asked, connectionTrouble } from "./failures.js";
 
 /** Idle time after which the system sends TCP keep-alive probes, in milliseconds. */
 const KEEP_ALIVE_MS = 10_000;

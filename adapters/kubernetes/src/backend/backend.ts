@@ -1,8 +1,8 @@
 import { type OptionRules, readOptions } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { createDiscovery } from "../discovery/discovery.js";
-import { kubernetesLease } from "../lease/kubernetes-lease.js";
-import { checkLeaseOptions, type KubernetesLeaseOptions } from "../lease/lease-options.js";
+import { kubernetesLease } from "../lease/lease.js";
+import { checkLeaseOptions, type KubernetesLeaseOptions } from "../lease/options.js";
 import { checkOptions, type KubernetesDiscoveryOptions, RULES } from "../options.js";
 
 /** Options of `kubernetesBackend`: those of `kubernetesDiscovery`, and these. */

@@ -22,6 +22,19 @@ export interface Overrides {
   readonly pageSize?: number;
 }
 
+/**
+ * Lists the pods of a service, or with a label, in one namespace. Terminating pods are left out.
+ *
+ * Each subscription has its own connection, which closes with it. Fails with `FORBIDDEN` (has the missing RBAC rule),
+ * `UNAUTHENTICATED` (credentials rejected), `MISCONFIGURED` (no credentials, an untrusted server certificate, or no pod
+ * with the port), `TIMED_OUT` (no answer) and `UNAVAILABLE` (other errors of the server).
+ *
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
+ */
+export function kubernetesDiscovery(options: KubernetesDiscoveryOptions): DefinedDiscovery {
+  return createDiscovery(options);
+}
+
 export function createDiscovery(options: KubernetesDiscoveryOptions, { pageSize }: Overrides = {}): DefinedDiscovery {
   const checked = checkOptions(options);
   const { service, labelSelector = "", namespace, clock = systemClock, random = systemRandom } = checked;

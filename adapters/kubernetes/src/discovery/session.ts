@@ -1,7 +1,7 @@
 import { type Clock, DiscoveryError, type InstanceLike, isDiscoveryError, type Random } from "@rollcall/core";
 import { RecentRemovals } from "@rollcall/core/adapter";
 import type { ApiClient, Snapshot } from "../api/api-client.js";
-import { Expired } from "../api/api-error.js";
+import { Expired } from "../api/failures.js";
 import type { Collection } from "./collection.js";
 
 /** A shorter watch without events is an error, because the client would otherwise reconnect without a pause. */

@@ -2,8 +2,8 @@ import { networkInterfaces } from "node:os";
 import type { Clock, DiscoveryError, Timer } from "@rollcall/core";
 import { toDiscoveryError } from "@rollcall/core/adapter";
 import type { Message, Peer } from "../dns/message.js";
+import { linkError, noLink } from "./failures.js";
 import { type LinkSpec, missingInterfaces, selectLinks } from "./interfaces.js";
-import { linkError, noLink } from "./link-error.js";
 import type { Network, NetworkListener, OpenNetwork } from "./network.js";
 import { SocketLink } from "./socket-link.js";
 

@@ -1,7 +1,7 @@
 import type { Clock, Random } from "@rollcall/core";
 import type { Message, Peer } from "../../src/dns/message.js";
 import { fromPacket, toPacket } from "../../src/dns/wire.js";
-import { noLink } from "../../src/net/link-error.js";
+import { noLink } from "../../src/net/failures.js";
 import type { Link, Network, NetworkListener, OpenNetwork } from "../../src/net/network.js";
 
 const PORT = 5353;

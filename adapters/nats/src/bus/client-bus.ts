@@ -1,7 +1,7 @@
 import type { DiscoveryError } from "@rollcall/core";
 import type { Bus, BusEvents, BusMessage, NatsClient } from "./bus.js";
+import { deniedError, type ErrorContext, isPermissionViolation, lostError, refusedError } from "./failures.js";
 import { isLegacyRefusal, legacyErrorOf } from "./legacy-errors.js";
-import { deniedError, type ErrorContext, isPermissionViolation, lostError, refusedError } from "./nats-errors.js";
 import { onClosed } from "./on-closed.js";
 
 export interface ClientBusOptions {

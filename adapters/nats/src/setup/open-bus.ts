@@ -4,7 +4,7 @@ import { describeAuth } from "../bus/auth.js";
 import { authenticatorOf } from "../bus/authenticator.js";
 import type { OpenBus } from "../bus/bus.js";
 import { ClientBus } from "../bus/client-bus.js";
-import { connectError, isForAnother } from "../bus/nats-errors.js";
+import { connectError, isForAnother } from "../bus/failures.js";
 import { isWebSocket, openClient, orAborted } from "../bus/open-client.js";
 import { type NatsTls, readTls, tlsFor } from "../bus/tls.js";
 import type { CheckedOptions } from "./options.js";

@@ -4,9 +4,15 @@ import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";
 import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
 import { checkPoolSize } from "../options.js";
-import { checkUrl } from "../url/destination.js";
-import { checkAccess, type PostgresServerOptions, SERVER_RULES, SERVICE_RULE, TIMEOUT_RULE } from "../server/options.js";
+import {
+  checkAccess,
+  type PostgresServerOptions,
+  SERVER_RULES,
+  SERVICE_RULE,
+  TIMEOUT_RULE,
+} from "../server/options.js";
 import { POOL_RULE, type PostgresStoreOptions, storeOn } from "../store/store.js";
+import { checkUrl } from "../url/destination.js";
 
 /** Options of {@link postgresBackend}. */
 export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "pool" | "url"> {

@@ -5,7 +5,6 @@ import { type DefinedLease, defineLease, LastChanges, nextToken } from "@rollcal
 import type { LoadConnection } from "../credentials/connection.js";
 import { connectionLoader } from "../credentials/load-connection.js";
 import { LeaseObjects } from "./lease-objects.js";
-import { checkLeaseOptions, type KubernetesLeaseOptions } from "./lease-options.js";
 import {
   type Acquisition,
   acquired,
@@ -19,6 +18,7 @@ import {
   versionOf,
 } from "./lease-record.js";
 import { valuesOn } from "./lease-values.js";
+import { checkLeaseOptions, type KubernetesLeaseOptions } from "./options.js";
 
 /** A part of an object's name as Kubernetes allows it, which does not look like one that has a hash. */
 const SIMPLE = /^(?!(.*-)?[\da-f]{16}$)(?=.{1,100}$)[a-z\d]([-a-z\d]*[a-z\d])?$/;

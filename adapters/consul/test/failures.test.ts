@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import { expect, it } from "vitest";
-import { toConsulError } from "../src/consul-error.js";
 import { OPTION_NAMES } from "../src/environment.js";
+import { toConsulError } from "../src/failures.js";
 import { refusal } from "./support/scripted-client.js";
 
 const ASKED = {

@@ -26,7 +26,6 @@ export const KUBERNETES_LEASE_DEFAULTS = Object.freeze({
 export type CheckedLeaseOptions = Omit<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS> &
   Required<Pick<KubernetesLeaseOptions, keyof typeof KUBERNETES_LEASE_DEFAULTS>>;
 
-
 const { context, kubeconfig, namespace, serviceAccountPath, service, timeoutMs } = RULES;
 const LEASE_RULES: OptionRules<KubernetesLeaseOptions> = {
   ...ADAPTER_RULES,
