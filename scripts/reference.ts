@@ -33,7 +33,7 @@ const adapters = packages
     name: adapter.manifest.name,
     readme: `adapters/${basename(adapter.folder)}/README.md`,
     factories: publicModules([adapter])
-      .flatMap(({ file }) => reader.functions(file, /(Discovery|Lease|Store)$/))
+      .flatMap(({ file }) => reader.functions(file, /(Backend|Discovery|Lease|Store)$/))
       .sort((a, b) => a.name.localeCompare(b.name, "en")),
   }));
 const read = (file: string) => (existsSync(join(REPOSITORY, file)) ? readFileSync(join(REPOSITORY, file), "utf8") : "");

@@ -70,6 +70,11 @@ interface LeaseOptions extends Pick<Options, "service" | "tls"> {
   /** The duration. Default 15,000. */
   readonly ttlMs?: number;
 }
+interface BackendOptions extends Pick<Options, "tls"> {
+  /** Options of the lease. Default: none. */
+  readonly lease?: Partial<LeaseOptions>;
+}
+export function otherBackend(options: BackendOptions): void {}
 export function someDiscovery(options: Options): void {}
 export function someLease(options: LeaseOptions): void {}
 `;
@@ -80,7 +85,7 @@ ${between}
 <!-- end of ${kind} options -->`;
 const README = `Before\n${markers("discovery", "stale")}\nBetween\n${markers("lease", "stale")}\nAfter\n`;
 
-function read(): { page: string; adapter: Adapter; problems: readonly string[] } {
+function readFixture() {
   using fixture = new Fixture({
     "index.ts": SOURCE,
     "shared.ts": "export interface Shared {\n/** Declared in another file. Default `true`. */\nannounce: boolean }",
@@ -97,8 +102,14 @@ function read(): { page: string; adapter: Adapter; problems: readonly string[] }
     singletons: [],
     workers: reader.options(file, "WorkerOptions", ["actor"]),
   };
-  return { page: settingsPage(reader.settings(file, "Settings"), host, [adapter]), adapter, problems: reader.problems };
+  const withBackend: Adapter = { ...adapter, factories: [...reader.functions(file, /Backend$/), ...adapter.factories] };
+  const page = settingsPage(reader.settings(file, "Settings"), host, [adapter]);
+  return { page, adapter, withBackend, problems: reader.problems };
 }
+
+let fixtureRead: ReturnType<typeof readFixture> | undefined;
+/** The compiler reads the fixture only once. */
+const read = () => (fixtureRead ??= readFixture());
 
 describe("the page on settings", () => {
   it("has a row for each setting, inherited ones included, and a table for each object", () => {
@@ -150,6 +161,17 @@ describe("the options in the README of an adapter", () => {
     expect(lease).toContain("| `ttlMs` | `number` | 15,000 | The duration. |");
     expect(lease).toContain("[those of `someDiscovery`](#options): `service`, `tls`.");
     expect(lease).not.toMatch(/\| `service`|### `tls`/);
+  });
+
+  it("have rows only for the options that a backend adds, and repeat no table of its parts", () => {
+    const page = withOptions(`${markers("backend", "")}\n${README}`, read().withBackend);
+    const [backend, others] = page.split("Before");
+    expect(backend?.match(/^(### |\| `).*/gm)).toEqual([
+      "### `otherBackend`",
+      "| `lease` | `Partial<LeaseOptions>` | none | Options of the lease. |",
+    ]);
+    expect(backend).toContain("[those of `someDiscovery`](#somediscovery): `tls`.");
+    expect(others).toContain("### `someDiscovery`");
   });
 
   it("need markers for each factory", () => {

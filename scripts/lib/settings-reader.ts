@@ -207,7 +207,10 @@ export class SettingsReader implements Disposable {
   /** The object of settings that a property has, if it has one and nothing else but a function that returns it. */
   #dataIn(type: Type): Type | undefined {
     const others = alternatives(type).filter((each) => !isUndefined(each) && !this.#isFunction(each));
-    return others.length === 1 && this.#isData(others[0] as Type) ? others[0] : undefined;
+    const [only] = others;
+    // `Partial<LeaseOptions>` refers to the options of another factory, which has its own table.
+    if (only === undefined || others.length > 1 || only.getAliasSymbol()?.name === "Partial") return undefined;
+    return this.#isData(only) ? only : undefined;
   }
 
   /** Whether a type is an object with settings, rather than one with methods, which users implement. */

@@ -5,11 +5,14 @@ import { kubernetesLease } from "../lease/lease.js";
 import { checkLeaseOptions, type KubernetesLeaseOptions } from "../lease/options.js";
 import { checkOptions, type KubernetesDiscoveryOptions, RULES } from "../options.js";
 
-/** Options of `kubernetesBackend`: those of `kubernetesDiscovery`, and these. */
+/** Options of {@link kubernetesBackend}. */
 export interface KubernetesBackendOptions extends Omit<KubernetesDiscoveryOptions, "service"> {
-  /** Name of the Service whose pods are listed, unless `labelSelector` is given, and of the leases. Default: the name of the system. */
+  /**
+   * Name of the leases, and of the Service whose pods are listed. Unlike the discovery, the backend accepts it beside
+   * `labelSelector`, and then uses it only for the leases. Default: the name of the system.
+   */
   readonly service?: string | undefined;
-  /** Options of `kubernetesLease`. Default: the server and the credentials of the discovery. */
+  /** Any of the options of `kubernetesLease`, for the backend's leases. Default: the server and the credentials of the discovery. */
   readonly lease?: Partial<KubernetesLeaseOptions> | undefined;
 }
 

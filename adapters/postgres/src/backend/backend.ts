@@ -6,6 +6,7 @@ import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
 import { checkPoolSize } from "../options.js";
 import {
   checkAccess,
+  type PostgresClient,
   type PostgresServerOptions,
   SERVER_RULES,
   SERVICE_RULE,
@@ -16,10 +17,16 @@ import { checkUrl } from "../url/destination.js";
 
 /** Options of {@link postgresBackend}. */
 export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "pool" | "url"> {
-  /** Server as `postgres://user:password@host:port/database`, with the parameters of libpq. Required without `pool`. */
+  /**
+   * Database to connect to, as `postgres://user:password@host:port/database`, with the parameters of libpq. Either `url`
+   * or `pool` is required. Default: none.
+   */
   readonly url?: string | undefined;
-  /** `Pool` of the package `pg` to use instead of new connections. It stays open. */
-  readonly pool?: PostgresStoreOptions["pool"];
+  /**
+   * Your own `Pool` of the package `pg`, which the backend uses instead of new connections. The backend leaves it open.
+   * Do not combine it with `url`, `password` or `tls`. Default: none.
+   */
+  readonly pool?: PostgresClient | undefined;
   /** Name of the service in the tables of instances and leases. Default: the name of the system. */
   readonly service?: string | undefined;
   /**
