@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { generatedTables } from "./lib/generated-tables.ts";
-import { settingsPage, withOptions } from "./lib/settings-page.ts";
+import { FACTORY_NAME, settingsPage, withOptions } from "./lib/settings-page.ts";
 import { SettingsReader } from "./lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "./lib/source-project.ts";
 import { REPOSITORY, workspacePackages } from "./lib/workspace.ts";
@@ -33,7 +33,7 @@ const adapters = packages
     name: adapter.manifest.name,
     readme: `adapters/${basename(adapter.folder)}/README.md`,
     factories: publicModules([adapter])
-      .flatMap(({ file }) => reader.functions(file, /(Backend|Discovery|Lease|Store)$/))
+      .flatMap(({ file }) => reader.functions(file, FACTORY_NAME))
       .sort((a, b) => a.name.localeCompare(b.name, "en")),
   }));
 const read = (file: string) => (existsSync(join(REPOSITORY, file)) ? readFileSync(join(REPOSITORY, file), "utf8") : "");

@@ -19,6 +19,9 @@ export interface HostOptions {
 /** What the headings and the introduction say already. */
 const COMMONPLACE = /Options of \S+\.|Durations are milliseconds\./g;
 
+/** The names of the functions of an adapter whose options get a table. */
+export const FACTORY_NAME = /(Backend|Discovery|Lease|Store)$/;
+
 const KINDS = ["backend", "discovery", "lease", "store"] as const;
 type Kind = (typeof KINDS)[number];
 

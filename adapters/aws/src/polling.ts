@@ -11,7 +11,7 @@ import type { Call } from "./api.js";
 import { failure } from "./failures.js";
 import type { AwsOptions, Complete } from "./options.js";
 
-const POLL_MS = 5_000;
+export const POLL_MS = 5_000;
 /** For all nodes together: a quarter of the 20 requests a second that ECS and EC2 allow an account. */
 const MS_PER_REQUEST = 200;
 const MAX_POLL_MS = 300_000;

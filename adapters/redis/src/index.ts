@@ -4,7 +4,8 @@
  *
  * @packageDocumentation
  */
+
+export type { RedisClient } from "./client.js";
 export { redisAdapter } from "./description.js";
 export { redisDiscovery } from "./discovery.js";
-export type { RedisClient } from "./client.js";
 export type { RedisDiscoveryOptions, RedisTls, RedisUser } from "./options.js";

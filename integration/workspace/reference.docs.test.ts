@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { defaultSettings } from "@rollcall/cluster/internal";
 import { beforeAll, describe, expect, it } from "vitest";
-import { AWS_DEFAULTS } from "../../adapters/aws/src/options.ts";
+import { AWS_DEFAULTS, NODE_PORT } from "../../adapters/aws/src/options.ts";
+import { POLL_MS } from "../../adapters/aws/src/polling.ts";
 import { CONSUL_DEFAULTS, CONSUL_LEASE_DEFAULTS } from "../../adapters/consul/src/options.ts";
 import { DNS_DEFAULTS } from "../../adapters/dns/src/options.ts";
 import { ETCD_DEFAULTS, ETCD_LEASE_DEFAULTS } from "../../adapters/etcd/src/options.ts";
@@ -10,14 +11,21 @@ import { HTTP_DEFAULTS } from "../../adapters/http/src/options.ts";
 import { KUBERNETES_LEASE_DEFAULTS } from "../../adapters/kubernetes/src/lease/options.ts";
 import { KUBERNETES_DEFAULTS } from "../../adapters/kubernetes/src/options.ts";
 import { MDNS_DEFAULTS } from "../../adapters/mdns/src/options.ts";
+import { MONGODB_DEFAULTS } from "../../adapters/mongodb/src/discovery.ts";
+import { MONGODB_LEASE_DEFAULTS } from "../../adapters/mongodb/src/lease.ts";
+import { MONGODB_STORE_DEFAULTS } from "../../adapters/mongodb/src/store/store.ts";
+import { MYSQL_DEFAULTS } from "../../adapters/mysql/src/discovery.ts";
+import { MYSQL_LEASE_DEFAULTS } from "../../adapters/mysql/src/lease.ts";
+import { MYSQL_STORE_DEFAULTS } from "../../adapters/mysql/src/store/store.ts";
 import { NATS_DEFAULTS } from "../../adapters/nats/src/setup/options.ts";
 import { POSTGRES_LEASE_DEFAULTS } from "../../adapters/postgres/src/lease.ts";
 import { POSTGRES_DEFAULTS } from "../../adapters/postgres/src/options.ts";
+import { POSTGRES_STORE_DEFAULTS } from "../../adapters/postgres/src/store/store.ts";
 import { REDIS_DEFAULTS } from "../../adapters/redis/src/options.ts";
 import { SQLITE_STORE_DEFAULTS } from "../../adapters/sqlite/src/store.ts";
 import { STATIC_DEFAULTS } from "../../adapters/static/src/options.ts";
-import { type Adapter, settingsPage, withOptions } from "../../scripts/lib/settings-page.ts";
-import { type SettingsObject, SettingsReader } from "../../scripts/lib/settings-reader.ts";
+import { type Adapter, FACTORY_NAME, settingsPage, withOptions } from "../../scripts/lib/settings-page.ts";
+import { type FunctionOptions, type SettingsObject, SettingsReader } from "../../scripts/lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "../../scripts/lib/source-project.ts";
 import { REPOSITORY, workspacePackages } from "../../scripts/lib/workspace.ts";
 import { Fixture } from "./fixture.ts";
@@ -192,12 +200,80 @@ describe("the options in the README of an adapter", () => {
   });
 });
 
+/** The default of an option of a backend, if its parts have different ones. */
+function byPart(discovery: number, leases: number, store: number): Map<string, number> {
+  return new Map(Object.entries({ discovery, leases, store }));
+}
+
+const ON_AWS = { ...AWS_DEFAULTS, port: NODE_PORT, pollMs: POLL_MS };
+
+/** The defaults that each factory uses. */
+const DEFAULTS: Readonly<Record<string, object>> = {
+  cloudMapDiscovery: { ...AWS_DEFAULTS, defaultPort: NODE_PORT, pollMs: POLL_MS },
+  consulBackend: CONSUL_DEFAULTS,
+  consulDiscovery: CONSUL_DEFAULTS,
+  consulLease: CONSUL_LEASE_DEFAULTS,
+  dnsDiscovery: DNS_DEFAULTS,
+  ec2Discovery: ON_AWS,
+  ecsDiscovery: ON_AWS,
+  etcdBackend: ETCD_DEFAULTS,
+  etcdDiscovery: ETCD_DEFAULTS,
+  etcdLease: ETCD_LEASE_DEFAULTS,
+  execDiscovery: EXEC_DEFAULTS,
+  httpDiscovery: HTTP_DEFAULTS,
+  kubernetesBackend: KUBERNETES_DEFAULTS,
+  kubernetesDiscovery: KUBERNETES_DEFAULTS,
+  kubernetesLease: KUBERNETES_LEASE_DEFAULTS,
+  mdnsDiscovery: MDNS_DEFAULTS,
+  // The backends of MongoDB and MySQL give the timeout of the store to their discovery, too.
+  mongodbBackend: {
+    ...MONGODB_STORE_DEFAULTS,
+    timeoutMs: byPart(
+      MONGODB_STORE_DEFAULTS.timeoutMs,
+      MONGODB_LEASE_DEFAULTS.timeoutMs,
+      MONGODB_STORE_DEFAULTS.timeoutMs,
+    ),
+  },
+  mongodbDiscovery: MONGODB_DEFAULTS,
+  mongodbLease: MONGODB_LEASE_DEFAULTS,
+  mongodbStore: MONGODB_STORE_DEFAULTS,
+  mysqlBackend: {
+    ...MYSQL_STORE_DEFAULTS,
+    timeoutMs: byPart(MYSQL_STORE_DEFAULTS.timeoutMs, MYSQL_LEASE_DEFAULTS.timeoutMs, MYSQL_STORE_DEFAULTS.timeoutMs),
+  },
+  mysqlDiscovery: MYSQL_DEFAULTS,
+  mysqlLease: MYSQL_LEASE_DEFAULTS,
+  mysqlStore: MYSQL_STORE_DEFAULTS,
+  natsDiscovery: NATS_DEFAULTS,
+  postgresBackend: {
+    ...POSTGRES_STORE_DEFAULTS,
+    // The backend requires `url` or `pool`.
+    url: undefined,
+    timeoutMs: byPart(
+      POSTGRES_DEFAULTS.timeoutMs,
+      POSTGRES_LEASE_DEFAULTS.timeoutMs,
+      POSTGRES_STORE_DEFAULTS.timeoutMs,
+    ),
+  },
+  postgresDiscovery: POSTGRES_DEFAULTS,
+  postgresLease: POSTGRES_LEASE_DEFAULTS,
+  postgresStore: POSTGRES_STORE_DEFAULTS,
+  redisDiscovery: REDIS_DEFAULTS,
+  sqliteBackend: SQLITE_STORE_DEFAULTS,
+  sqliteStore: SQLITE_STORE_DEFAULTS,
+  staticDiscovery: STATIC_DEFAULTS,
+};
+
 describe("the defaults in docstrings", () => {
-  const modules = publicModules(workspacePackages());
+  const packages = workspacePackages();
+  const modules = publicModules(packages);
   const fileOf = (specifier: string) => modules.find((each) => each.specifier === specifier)?.file ?? "";
   let reader: SettingsReader;
+  let factories: FunctionOptions[];
   beforeAll(() => {
     reader = new SettingsReader(writeSourceProject(join(REPOSITORY, ".cache/reference-test"), modules));
+    const entries = publicModules(packages.filter(({ isAdapter }) => isAdapter));
+    factories = entries.flatMap(({ file }) => reader.functions(file, FACTORY_NAME));
     return () => reader[Symbol.dispose]();
   });
 
@@ -205,51 +281,35 @@ describe("the defaults in docstrings", () => {
     expect(differences(reader.settings(fileOf("@rollcall/cluster"), "ClusterSettings"), defaultSettings())).toEqual([]);
   });
 
-  it("are those of the adapters", () => {
-    const defaults = {
-      ...{ consul: CONSUL_DEFAULTS, dns: DNS_DEFAULTS, etcd: ETCD_DEFAULTS, kubernetes: KUBERNETES_DEFAULTS },
-      ...{
-        aws: AWS_DEFAULTS,
-        exec: EXEC_DEFAULTS,
-        http: HTTP_DEFAULTS,
-        mdns: MDNS_DEFAULTS,
-        nats: NATS_DEFAULTS,
-        postgres: POSTGRES_DEFAULTS,
-        redis: REDIS_DEFAULTS,
-        static: STATIC_DEFAULTS,
-      },
-    };
-    const found = Object.entries(defaults).flatMap(([name, values]) =>
-      reader
-        .functions(fileOf(`@rollcall/${name}`), /Discovery$/)
-        .flatMap(({ options }) => options.flatMap((each) => differences(each, values))),
-    );
-    expect(found).toEqual([]);
+  it("are compared for each factory that an adapter exports", () => {
+    expect(Object.keys(DEFAULTS).sort()).toEqual(factories.map(({ name }) => name).sort());
   });
 
-  it.each([
-    ["consul", CONSUL_LEASE_DEFAULTS],
-    ["etcd", ETCD_LEASE_DEFAULTS],
-    ["kubernetes", KUBERNETES_LEASE_DEFAULTS],
-    ["postgres", POSTGRES_LEASE_DEFAULTS],
-  ])("are those of the lease of %s", (name, values) => {
-    const options = reader.functions(fileOf(`@rollcall/${name}`), /Lease$/).flatMap((each) => each.options);
-    expect(options.map((each) => differences(each, values))).toEqual([[]]);
-  });
-
-  it.each([["sqlite", SQLITE_STORE_DEFAULTS]])("are those of the store of %s", (name, values) => {
-    const options = reader.functions(fileOf(`@rollcall/${name}`), /Store$/).flatMap((each) => each.options);
-    expect(options.map((each) => differences(each, values))).toEqual([[]]);
+  it.each(Object.entries(DEFAULTS))("are those of %s", (name, values) => {
+    const options = factories.find((each) => each.name === name)?.options ?? [];
+    expect(options).not.toEqual([]);
+    expect(options.flatMap((each) => differences(each, values, { isStrict: true }))).toEqual([]);
   });
 });
 
-/** Where a number, a text or a flag of the code is not what the docstring says. */
-function differences({ name, settings, objects }: SettingsObject, values: object): string[] {
+/**
+ * Where a number, a text or a flag of the code is not what the docstring says. With `isStrict`, a documented number or
+ * `true` needs a value in the code, so that a wrong entry in `DEFAULTS` cannot pass by comparing nothing.
+ */
+function differences({ name, settings, objects }: SettingsObject, values: object, { isStrict = false } = {}): string[] {
   const own = settings.flatMap((setting) => {
     const value: unknown = Reflect.get(values, setting.name);
-    if (!["number", "string", "boolean"].includes(typeof value)) return [];
-    const documented = valueIn(setting.default ?? "");
-    return documented === String(value) ? [] : [`${name}.${setting.name}: ${value} is documented as ${documented}`];
+    const text = setting.default ?? "";
+    const compare = (what: string, actual: unknown, documented: string) =>
+      documented === String(actual) ? [] : [`${name}.${what}: ${actual} is documented as ${documented}`];
+    if (value instanceof Map) {
+      return [...value].flatMap(([part, actual]) =>
+        compare(`${setting.name} for ${part}`, actual, valueFor(part, text)),
+      );
+    }
+    const isComparable =
+      ["number", "string", "boolean"].includes(typeof value) || (isStrict && /^(\d|`true`)/.test(text));
+    return isComparable ? compare(setting.name, value, valueIn(text)) : [];
   });
   const inner = objects.flatMap((object) => {
     const value: unknown = Reflect.get(values, object.name);
@@ -262,4 +322,10 @@ function differences({ name, settings, objects }: SettingsObject, values: object
 function valueIn(text: string): string {
   const [, quoted, digits = "", unit] = /^(?:`([^`]*)`|([\d.,]*\d)( MiB)?)/.exec(text) ?? [];
   return quoted ?? String(Number(digits.replaceAll(",", "")) * (unit === undefined ? 1 : 1024 * 1024));
+}
+
+/** The value for one part in a text such as `3,000 for the store, and 2,000 for discovery and leases`. */
+function valueFor(part: string, text: string): string {
+  const clause = text.split(", and ").find((each) => each.includes(part));
+  return clause === undefined ? "nothing" : valueIn(clause);
 }
