@@ -1,19 +1,32 @@
-import { checkOptionNames, requireOption } from "@rollcall/core/adapter";
+import { checkOptionNames, type OptionRules, readOptions, requireOption } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { Connections } from "../connections/connections.js";
 import { discoveryOn } from "../discovery.js";
 import { leaseOn, POSTGRES_LEASE_DEFAULTS } from "../lease.js";
-import type { PostgresDiscoveryOptions } from "../options.js";
-import { type PostgresStoreOptions, storeOn } from "../store/store.js";
-
-type Shared = "clock" | "createTable" | "password" | "random" | "schema" | "tls";
+import { checkPoolSize } from "../options.js";
+import {
+  checkAccess,
+  type PostgresClient,
+  type PostgresServerOptions,
+  SERVER_RULES,
+  SERVICE_RULE,
+  TIMEOUT_RULE,
+} from "../server/options.js";
+import { POOL_RULE, type PostgresStoreOptions, storeOn } from "../store/store.js";
+import { checkUrl } from "../url/destination.js";
 
 /** Options of {@link postgresBackend}. */
-export interface PostgresBackendOptions extends Pick<PostgresDiscoveryOptions, Shared> {
-  /** Server as `postgres://user:password@host:port/database`, with the parameters of libpq. Required without `pool`. */
+export interface PostgresBackendOptions extends Omit<PostgresServerOptions, "pool" | "url"> {
+  /**
+   * Database to connect to, as `postgres://user:password@host:port/database`, with the parameters of libpq. Either `url`
+   * or `pool` is required. Default: none.
+   */
   readonly url?: string | undefined;
-  /** `Pool` of the package `pg` to use instead of new connections. It stays open. */
-  readonly pool?: PostgresStoreOptions["pool"];
+  /**
+   * Your own `Pool` of the package `pg`, which the backend uses instead of new connections. The backend leaves it open.
+   * Do not combine it with `url`, `password` or `tls`. Default: none.
+   */
+  readonly pool?: PostgresClient | undefined;
   /** Name of the service in the tables of instances and leases. Default: the name of the system. */
   readonly service?: string | undefined;
   /**
@@ -24,22 +37,32 @@ export interface PostgresBackendOptions extends Pick<PostgresDiscoveryOptions, S
 }
 
 const OWNER = "postgresBackend";
-const NAMES = ["url", "pool", "service", "password", "tls", "schema", "createTable", "timeoutMs"];
+const RULES: OptionRules<PostgresBackendOptions> = {
+  service: SERVICE_RULE,
+  ...SERVER_RULES,
+  pool: POOL_RULE,
+  timeoutMs: TIMEOUT_RULE,
+};
 /** A lease needs time for several attempts to renew it. */
 const LEASE_TIMEOUT_MS = POSTGRES_LEASE_DEFAULTS.ttlMs / 6;
 
 /**
- * Discovery, leases and a store in one database, for `settings.backend`. They share their connections.
+ * Discovery, leases and a store in one database, for `settings.backend`. They share their connections. The start of
+ * the system reads the environment variables, and checks the parts of the URL whose effect depends on them.
  *
- * @throws DiscoveryError `INVALID_OPTION`, naming the option. The start of the system throws it for invalid values
+ * @throws DiscoveryError `INVALID_OPTION`, naming the option
  */
 export function postgresBackend(options: PostgresBackendOptions): Backend {
-  if (typeof options === "object") checkOptionNames(OWNER, { ...options }, NAMES);
+  if (typeof options === "object") checkOptionNames(OWNER, { ...options }, Object.keys(RULES));
   const advice = "given, unless pool is. Check that its environment variable is set";
   requireOption(OWNER, "url", Boolean(Object(options).url || Object(options).pool), advice);
   const { service, ...shared } = options as PostgresBackendOptions &
     Pick<PostgresStoreOptions, "pool" | "timeoutMs" | "url">;
-  const { timeoutMs } = shared;
+  readOptions<PostgresBackendOptions, object>(OWNER, { ...shared, service: service ?? undefined }, RULES, {});
+  checkAccess(OWNER, shared);
+  checkPoolSize(OWNER, shared.pool);
+  const { timeoutMs, tls, url } = shared;
+  if (url !== undefined) checkUrl(OWNER, url, tls);
   return defineBackend({
     name: "postgres",
     open(node) {
