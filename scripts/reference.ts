@@ -6,6 +6,7 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { generatedTables } from "./lib/generated-tables.ts";
+import { PageError } from "./lib/markdown-tables.ts";
 import { FACTORY_NAME, settingsPage, withOptions } from "./lib/settings-page.ts";
 import { SettingsReader } from "./lib/settings-reader.ts";
 import { publicModules, writeSourceProject } from "./lib/source-project.ts";
@@ -40,7 +41,7 @@ const read = (file: string) => (existsSync(join(REPOSITORY, file)) ? readFileSyn
 const outdated = [
   { file: PAGE, text: settingsPage(settings, host, adapters) },
   ...adapters.map((adapter) => ({ file: adapter.readme, text: withOptions(read(adapter.readme), adapter) })),
-  ...(await generatedTables(read)),
+  ...(await generatedTables(read).catch(askForChange)),
 ].filter(({ file, text }) => read(file) !== text);
 
 if (reader.problems.length > 0) {
@@ -57,4 +58,11 @@ if (reader.problems.length > 0) {
     writeFileSync(join(REPOSITORY, file), text);
     console.log(`${file} is written.`);
   }
+}
+
+/** A change that a page needs is reported like the other problems, without a stack trace. */
+function askForChange(error: unknown): [] {
+  if (!(error instanceof PageError)) throw error;
+  reader.problems.push(error.message);
+  return [];
 }
