@@ -24,7 +24,7 @@ export class TlsAgent extends Agent {
     if (typeof tls !== "function") return super.createConnection(options, connected);
     const fail = (error: Error) => connected?.(error, undefined as unknown as Duplex);
     (async () => {
-      const given = await (async () => tls())().catch((error) => {
+      const given = await Promise.try(tls).catch((error) => {
         throw Object.assign(new Error(fileError(error).message), { code: TLS_OPTION_FAILED });
       });
       // The agent may have been destroyed during the wait; a new socket would never be closed.

@@ -129,11 +129,15 @@ export class Responder {
     const key = recordKey(record);
     const last = this.#multicastAt.get(key) ?? Number.NEGATIVE_INFINITY;
     const dueAt = Math.max(this.#options.clock.now() + delayMs, last + rateMs);
-    const planned = this.#planned.get(key) ?? { record, dueAt, required: false, askers: new Set() };
+    const planned = this.#planned.getOrInsertComputed(key, () => ({
+      record,
+      dueAt,
+      required: false,
+      askers: new Set(),
+    }));
     planned.dueAt = Math.min(planned.dueAt, dueAt);
     if (asker === undefined) planned.required = true;
     else planned.askers.add(asker);
-    this.#planned.set(key, planned);
     this.#arm();
   }
 

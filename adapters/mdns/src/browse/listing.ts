@@ -26,9 +26,8 @@ export function assemble(views: Iterable<LinkView>): InstanceLike[] {
   for (const { link, instances } of [...views].map((view) => ({ link: view.link, instances: view.instances() }))) {
     for (const found of instances) {
       const key = nameKey(found.name);
-      const entry = byName.get(key) ?? { found, candidates: [] };
+      const entry = byName.getOrInsertComputed(key, () => ({ found, candidates: [] }));
       entry.candidates.push(...found.addresses.map((address) => candidate(address, link)));
-      byName.set(key, entry);
     }
   }
   const byPlace = new Map<string, InstanceLike>();

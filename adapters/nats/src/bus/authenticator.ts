@@ -20,7 +20,7 @@ export async function authenticatorOf(auth: NatsAuth, adapter: string): Promise<
   const unusable = (what: string, cause?: Error) =>
     new DiscoveryError("MISCONFIGURED", `${adapter}: ${what}.`, { adapter, retryable, cause });
   const reveal = async (name: string, secret: Secret) => {
-    const given = await (async () => (typeof secret === "function" ? secret() : secret))().catch((thrown) => {
+    const given = await Promise.try(() => (typeof secret === "function" ? secret() : secret)).catch((thrown) => {
       const cause = fileError(thrown);
       throw unusable(`the function in auth.${name} failed: ${cause.message}`, cause);
     });
