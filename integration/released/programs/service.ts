@@ -24,8 +24,6 @@ export interface ServiceSetup {
   readonly name: string;
   readonly role: "server" | "client";
   readonly url: string;
-  /** The option of the backend. */
-  readonly schema?: string | undefined;
   readonly managementToken: string;
 }
 
@@ -50,7 +48,7 @@ const KEYS = ["a", "b", "c", "d", "e", "f"];
 /** The interval between two calls to one counter, in milliseconds. */
 const PACE_MS = 100;
 
-const { managementToken, name, role, schema, url } = readSetup<ServiceSetup>();
+const { managementToken, name, role, url } = readSetup<ServiceSetup>();
 const say = emitSync<ServiceEvent>;
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 const seen: Seen = { counts: {}, heard: {}, failures: [] };
@@ -94,7 +92,7 @@ class HandedOver extends DistributedActor.with("add") {
 const system = await ClusterSystem.start("orders", (settings) => {
   const error = (details: object, message: string) => void seen.failures.push(`${message} ${inspect(details)}`);
   settings.logger = { debug() {}, info() {}, warn: (_, message) => console.error(message), error };
-  settings.backend = postgresBackend({ url, ...(schema && { schema }) });
+  settings.backend = postgresBackend({ url });
   settings.actors.callTimeoutMs = IN_TIME_MS;
   if (role === "client") settings.client = true;
   else Object.assign(settings.node, { host: "127.0.0.1", port: 0 });

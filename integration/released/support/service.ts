@@ -41,8 +41,8 @@ export class Service {
     this.#url = url;
   }
 
-  async addServer(packages: Packages, schema?: string): Promise<Server> {
-    const caller = await this.#start(packages, "server", schema);
+  async addServer(packages: Packages): Promise<Server> {
+    const caller = await this.#start(packages, "server");
     const { address, chat, management } = await caller.process.ask("listen");
     const socket = io(chat, { transports: ["websocket"], reconnection: false });
     onTestFinished(() => void socket.close());
@@ -82,9 +82,9 @@ export class Service {
     await Promise.all([...this.servers, ...this.clients].map(advance));
   }
 
-  async #start(packages: Packages, role: ServiceSetup["role"], schema?: string): Promise<Caller> {
+  async #start(packages: Packages, role: ServiceSetup["role"]): Promise<Caller> {
     const name = `${packages === TODAY ? "current" : "released"} ${role} ${++this.#started}`;
-    const setup: ServiceSetup = { name, role, url: this.#url, schema, managementToken: TOKEN };
+    const setup: ServiceSetup = { name, role, url: this.#url, managementToken: TOKEN };
     const options = { packages: packages.folder, setup, serves: true, onEnd: onTestFinished };
     const process: ServiceProcess = new NodeProcess(PROGRAM, options);
     await process.ask("joined");

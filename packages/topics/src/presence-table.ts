@@ -82,7 +82,10 @@ export class PresenceTable {
     this.#onChange({ ...present, change: before === undefined ? "joined" : "updated", count: ofKey.size });
   }
 
-  /** Ends an entry, unless it has been updated to a later number. */
+  /**
+   * Ends an entry. Only for nodes of c09c37f78: an entry with a later number stays, because those nodes follow each update
+   * with the end of the number before it.
+   */
   delete(node: string, id: number, number: number): void {
     const entries = this.#byNode.get(node);
     const entry = entries?.get(id);

@@ -12,6 +12,6 @@ export async function keepRecord(
 ): Promise<RecordPart> {
   const { RecordKeeper } = await loadRecordKeeper();
   const { bound, formation, self } = node;
-  const options = { ...settings, formation, key: `${self.system}/$cluster`, ...placesOf(self, bound, parts) };
+  const options = { ...settings, formation, key: `${self.system}/$cluster`, places: placesOf(self, bound, parts) };
   return { leaseDetector, keeper: (context) => new RecordKeeper({ ...context, ...options }) };
 }
