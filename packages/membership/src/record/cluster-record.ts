@@ -173,8 +173,9 @@ export function isBySuccessor(accusation: Accusation | undefined): boolean {
  */
 export function isChallenged(record: ClusterRecord | undefined, nodeId: string): boolean {
   if (record?.accusation === undefined) return false;
-  // Only for nodes of 3a93563f: such a process also counts from the accusation by a member that has ended. If that
-  // names most members, they go on without a confirmation, so only their permission stops them.
+  // Only for nodes of c09c37f78: such a process goes on counting if a member replaces its accusation, and a second new
+  // process replaces the member's before the first has read it. If the member has ended and has named most members,
+  // those go on without a confirmation, so only their permission stops them.
   const namesMost = 2 * Object.keys(record.accusation.accused).length > record.members.length;
   return isBySuccessor(record.accusation) || (namesMost && isAccused(record, nodeId));
 }
