@@ -2,7 +2,7 @@ import { which } from "../../harness/servers/run.ts";
 import { pin } from "../lib/pin.ts";
 import { inTurns } from "../lib/rounds.ts";
 import { verdicts } from "../lib/verdicts.ts";
-import { ENTITIES, FLOOR, OURS, PLAIN, RELEASE } from "./candidates.ts";
+import { ENTITIES, FLOOR, OURS, RELEASE } from "./candidates.ts";
 import type { Pairs } from "./pair.ts";
 
 /**
@@ -28,12 +28,10 @@ export async function measureOnOneCore(pairs: Pairs, rounds: number, ms: number,
   });
   verdicts.atMost(`${OURS}, one at a time`, latency(OURS), 1.15 / slack, " × the floor");
   if (RELEASE in pairs) {
-    // The last release has a secret too, but does not encrypt.
-    const unit = ` × the ${RELEASE}`;
-    verdicts.atLeast(`${OURS}, rate of single calls`, times.ratio(RELEASE, OURS, "medianUs"), 0.6 * slack, unit);
-    verdicts.atLeast(`${OURS}, calls for the same processor time`, cost(RELEASE, OURS), 0.8 * slack, unit);
     // Two processes of the same code differ by up to a tenth.
-    if (PLAIN in pairs) verdicts.atMost(`${PLAIN}, processor time`, cost(PLAIN, RELEASE), 1.1 / slack, unit);
+    const unit = ` × the ${RELEASE}`;
+    verdicts.atLeast(`${OURS}, rate of single calls`, times.ratio(RELEASE, OURS, "medianUs"), 0.9 * slack, unit);
+    verdicts.atLeast(`${OURS}, calls for the same processor time`, cost(RELEASE, OURS), 0.9 * slack, unit);
   }
   if (ENTITIES in pairs) verdicts.report(`${ENTITIES}, processor time`, cost(ENTITIES, OURS), ` × ${OURS}`);
 }

@@ -10,7 +10,7 @@ import { findMongodb, MongodbServer } from "../../harness/servers/mongodb.ts";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
 import { findPostgres, PostgresServer } from "../../harness/servers/postgres.ts";
 import { load } from "./mixed-world.ts";
-import { type Packages, TODAY } from "./released-packages.ts";
+import type { Packages } from "./released-packages.ts";
 
 const postgres = await findServer("postgres", findPostgres);
 const mariadb = await findServer("mariadb", findMariaDb);
@@ -73,9 +73,8 @@ export function startOnDatabase(
     settings.node.port = 0;
     settings.backend = backendOf(packages, adapter, options);
     settings.actors.callTimeoutMs = 60_000;
-    // The release has to read sends and tasks that carry a context.
-    if (packages === TODAY)
-      settings.actors.interceptors = [{ prepareSend: (context) => void Object.assign(context, { tenant: "Zoë" }) }];
+    // Each release has to read the other's sends and tasks that carry a context.
+    settings.actors.interceptors = [{ prepareSend: (context) => void Object.assign(context, { tenant: "Zoë" }) }];
     if (logger !== undefined) settings.logger = logger;
   });
 }

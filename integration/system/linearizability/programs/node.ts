@@ -3,8 +3,7 @@
  * and schedules jobs. Prints {@link NodeLine}s as JSON. The settings are the defaults, except for the strategy.
  */
 
-// The last release runs this program too, and lacks `keepEachSide`.
-import * as cluster from "@rollcall/cluster";
+import { ClusterSystem, keepEachSide, leaseMajority } from "@rollcall/cluster";
 import type { ActorRef } from "@rollcall/cluster/actors";
 import type { Backend } from "@rollcall/core/backend";
 import type { Store } from "@rollcall/core/store";
@@ -41,7 +40,7 @@ serve({
 
 const backend = setup.backend && (await openAdapter<Backend>(setup.backend));
 const other = strategy === "record" ? undefined : backend?.open({ system: SYSTEM });
-const system = await cluster.ClusterSystem.start(SYSTEM, (settings) => {
+const system = await ClusterSystem.start(SYSTEM, (settings) => {
   settings.node.host = host;
   // The other machines are in the test's own network.
   settings.insecure = true;
@@ -51,11 +50,11 @@ const system = await cluster.ClusterSystem.start(SYSTEM, (settings) => {
   }
   settings.discovery = other?.discovery ?? postgresDiscovery({ service: SYSTEM, url });
   if (strategy === "default") {
-    settings.downing = cluster.keepEachSide();
+    settings.downing = keepEachSide();
     return;
   }
   settings.lease = other?.lease ?? postgresLease({ service: SYSTEM, url });
-  settings.downing = cluster.leaseMajority();
+  settings.downing = leaseMajority();
 });
 void system.terminated.then(() => process.exit(1));
 

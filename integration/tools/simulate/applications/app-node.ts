@@ -1,7 +1,7 @@
+import { stoppingOf } from "@rollcall/cluster/internal";
 import type { Clock } from "@rollcall/core";
 import { sleep } from "@rollcall/core";
 import { type EntityRefs, entities } from "@rollcall/entities";
-import type { Stopping } from "../../../../packages/cluster/src/node/stopping.js";
 import { deadlinesOf } from "../../../../packages/cluster/src/shutdown/shutdown-options.js";
 import { failureOf, type MisbehavingNode, type MisbehavingWorld } from "../misbehaving/misbehaving-world.ts";
 import { Account, AccountWithTasks, Room } from "./actors.ts";
@@ -77,8 +77,7 @@ export class AppNode implements Host {
   async stop(): Promise<void> {
     const [world, { system }, { graceMs }] = [this.#world, this.#node, this.#app];
     const { clock } = world.cluster;
-    // The last release runs this too, and has no `stoppingOf`.
-    const { stopping } = system as unknown as { stopping: Stopping };
+    const stopping = stoppingOf(system);
     const signalAt = world.now;
     const deadlines = graceMs > 0 ? deadlinesOf(graceMs) : { drain: 0, requests: Infinity, leave: Infinity };
     const until = (deadline: number) => signalAt + deadline - world.now;

@@ -101,7 +101,7 @@ export class SharedSettings {
     }
   }
 
-  /** The kinds are apart, because members may differ in a selection, and older tools take each setting for a mistake. */
+  /** The kinds are apart, because members may differ in a selection, while a different setting is a mistake. */
   explain(kind: "settings" | "selections" = "settings"): SettingDifference[] {
     return [...this.#differences.values()]
       .filter(({ setting }) => setting.startsWith(SELECTION_PREFIX) === (kind === "selections"))
