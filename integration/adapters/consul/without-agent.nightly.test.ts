@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { Resolver } from "node:dns/promises";
 import { type ConsulDiscoveryOptions, consulDiscovery, consulLease } from "@rollcall/consul";
+import { isReady } from "@rollcall/core/adapter";
 import { describe, it } from "vitest";
 import { blockOf } from "../../docs/support/readme-blocks.ts";
 import type { Cleanup } from "../../harness/cleanup.ts";
@@ -94,14 +95,15 @@ describe.skipIf(!consul)("an announcement in the catalog of Consul's servers", {
     expect([await ours.lookup(), await theirs.lookup()]).toMatchObject([{ length: 3 }, { length: 3 }]);
 
     await own.setReady?.(false);
-    expect([await ours.lookup(), await theirs.lookup()]).toMatchObject([{ length: 3 }, { length: 2 }]);
+    expect([await ours.lookup(), await theirs.lookup()]).toMatchObject([{ length: 3 }, { length: 3 }]);
+    expect((await theirs.lookup()).filter(isReady)).toHaveLength(2);
     await own.setReady?.(true);
-    expect(await theirs.lookup()).toHaveLength(3);
+    expect((await theirs.lookup()).filter(isReady)).toHaveLength(3);
 
-    // The release does not recognize a successor with its id, and removes it. The successor registers again.
+    // The release recognizes a successor with its id, and leaves it listed.
     await ours.announce(instance(1));
     await leaving[Symbol.asyncDispose]();
-    await expect.poll(ids).toEqual(["node-1", "node-2", "node-3"]);
+    expect(await ids()).toEqual(["node-1", "node-2", "node-3"]);
 
     proxy.refuse();
     const sessions = (await client.ask("GET", "session/node/orders:node-2")) as readonly { readonly ID: string }[];

@@ -71,7 +71,6 @@ async function build(commit: string, folder: string): Promise<void> {
   // One thread and fewer garbage collections save processor time, which other test files need meanwhile.
   const env = { ...process.env, GOGC: "400" };
   await run([join(MODULES, ".bin/tsc"), "-b", "--noCheck", "--singleThreaded"], { cwd: folder, env });
-  await run([process.execPath, "scripts/declarations.ts"], { cwd: folder });
   await run([process.execPath, "scripts/bundle.ts"], { cwd: folder });
 }
 
