@@ -54,3 +54,14 @@ it("a notification with a key yields the key, and only its repetition without a 
   expect(await notify(8, "orders")).toEqual({ done: false, value: undefined });
   abort.abort();
 });
+
+it("a later notification without a key counts, although its server process has sent one with a key before", async () => {
+  const { items, session, abort } = start(1);
+  await items.next();
+  session.emit("notification", { channel: 'the "table"', payload: "orders a:1", processId: 7 });
+  expect(await items.next()).toEqual({ done: false, value: "a:1" });
+  session.emit("notification", { channel: 'the "table"', payload: "orders", processId: 7 });
+  const nothing = new Promise((resolve) => setImmediate(resolve, "nothing"));
+  expect(await Promise.race([items.next(), nothing])).toEqual({ done: false, value: undefined });
+  abort.abort();
+});
