@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { consulDiscovery } from "@rollcall/consul";
 import { postgresStore } from "@rollcall/postgres";
 import { beforeAll, describe, type ExpectStatic, it } from "vitest";
 import { atEnd, once } from "../../adapters/kubernetes/support/at-end.ts";
@@ -10,7 +11,7 @@ import { DATABASES, queryPostgres } from "./support/databases.ts";
 import { asJson, type Fixture, fixturesOf, READ_AT, setCalendar, textIn } from "./support/fixtures.ts";
 import { rollcall, today } from "./support/packages.ts";
 import { REGISTRIES } from "./support/registries.ts";
-import { acquire, HELD_KEY, openAdapter, VALUE_KEY } from "./support/registry-records.ts";
+import { acquire, HELD_KEY, openAdapter, type RegistryRecords, VALUE_KEY } from "./support/registry-records.ts";
 import type { Place, ServerKind } from "./support/server-kind.ts";
 
 const onEnd = atEnd();
@@ -80,6 +81,23 @@ describe("the records of discoveries and leases", () => {
         },
       );
     }
+  }
+
+  const consul = registries.find(({ adapter }) => adapter === "consul") as (typeof registries)[number];
+
+  for (const fixture of fixturesOf("consul-catalog")) {
+    it.skipIf(consul.isMissing).concurrent(
+      `that a crashed instance of ${fixture.commit} has left in Consul's catalog are listed, until another instance removes them`,
+      async ({ expect }) => {
+        const { instance, service } = expectedOf(fixture).registry as RegistryRecords;
+        const { options } = await consul.restore(fixture);
+        await using discovery = consulDiscovery({ ...options, service, register: "catalog", checkIntervalMs: 500 });
+        await expect.poll(() => discovery.lookup(), { timeout: IN_TIME_MS }).toEqual([instance]);
+        const next = { host: "10.0.0.8", port: 7337, id: "node-2" };
+        await using _ = await discovery.announce(next);
+        await expect.poll(() => discovery.lookup(), { timeout: IN_TIME_MS }).toMatchObject([next]);
+      },
+    );
   }
 });
 

@@ -1,14 +1,15 @@
 /** Writes the fixtures of a release with the packages of that release. See ../README.md. */
 import { chmodSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type * as Consul from "@rollcall/consul";
 import type { Cleanup } from "../../../harness/cleanup.ts";
 import { findRelease } from "../../support/released-packages.ts";
 import { type Expected, readClusterRecords, readShopIn, withNode } from "../support/database-shop.ts";
 import { DATABASES, POSTGRES } from "../support/databases.ts";
 import { asJson, FIXTURES, fromLines, READ_AT, setCalendar, toLines, WRITTEN_AT } from "../support/fixtures.ts";
 import { packagesIn, rollcall } from "../support/packages.ts";
-import { REGISTRIES } from "../support/registries.ts";
-import { writeRegistry } from "../support/registry-records.ts";
+import { CONSUL, REGISTRIES } from "../support/registries.ts";
+import { INSTANCE, writeRegistry } from "../support/registry-records.ts";
 import { type Header, readScene, SCENES, SIMULATED_PARTS } from "../support/scenes.ts";
 import type { Place, ServerKind } from "../support/server-kind.ts";
 import { PART_NAMES, writeShop } from "../support/shop.ts";
@@ -110,6 +111,17 @@ async function writeWithSchemaInUrl(schema: "app" | "public", onEnd: Cleanup): P
   saveExpected(`postgres-in-${schema}`, { shop: found });
 }
 
+/** An instance without an agent. The dump lacks its session, as after a crash. */
+async function writeConsulCatalog(onEnd: Cleanup): Promise<void> {
+  const place = await (await start(CONSUL, onEnd))("written");
+  const service = `catalog-${commit}`;
+  const { consulDiscovery } = load<typeof Consul>("@rollcall/consul");
+  await using discovery = consulDiscovery({ ...place.options, service, register: "catalog" });
+  await using _ = await discovery.announce(INSTANCE);
+  save(`consul-catalog/${CONSUL.dumpFile}`, await place.dump());
+  saveExpected("consul-catalog", { registry: { service, instance: INSTANCE } });
+}
+
 function saveExpected(folder: string, expected: Expected): void {
   save(`${folder}/expected.json`, `${format(asJson(expected), 2)}\n`);
 }
@@ -133,6 +145,7 @@ async function writeCertificates(onEnd: Cleanup): Promise<void> {
 const writers: Record<string, (onEnd: Cleanup) => Promise<void>> = {
   scenes: writeScenes,
   certs: writeCertificates,
+  "consul-catalog": writeConsulCatalog,
   "postgres-in-app": (onEnd) => writeWithSchemaInUrl("app", onEnd),
   "postgres-in-public": (onEnd) => writeWithSchemaInUrl("public", onEnd),
   ...Object.fromEntries(

@@ -105,9 +105,10 @@ interface ConsulKey {
   readonly LockIndex: number;
 }
 
-type ConsulLine = ConsulKey | { readonly Name: string };
+/** A key, a service of the agent, or a node of the catalog that has no agent. */
+type ConsulLine = ConsulKey | { readonly Name: string } | { readonly Node: string };
 
-const CONSUL: ServerKind = {
+export const CONSUL: ServerKind = {
   adapter: "consul",
   dumpFile: "dump.jsonl",
   async find() {
@@ -141,14 +142,23 @@ const CONSUL: ServerKind = {
             const { CheckID, Status } = (await ask("agent/checks"))[`service:${ID}`];
             lines.push({ Name: Service, ID, Address, Port, Tags, Meta, Check: { CheckID, Status, TTL: `${LIFE_S}s` } });
           }
+          for (const { Address, Meta, Node, TaggedAddresses } of await ask("catalog/nodes")) {
+            const Service = (await ask(`catalog/node-services/${Node}`)).Services?.[0];
+            // Only the node of an announcement has both the name `service:id` and a service.
+            if (!Node.includes(":") || Service === undefined) continue;
+            const Checks = await ask(`health/node/${Node}`);
+            lines.push({ Node, Address, TaggedAddresses, NodeMeta: Meta, Service, Checks });
+          }
           for (const { Flags, Key, LockIndex, Value } of await ask("kv/?recurse")) {
             lines.push({ Key, Value: atob(Value ?? ""), Flags, LockIndex });
           }
           return toLines(lines);
         },
         async load(dump) {
-          for (const line of fromLines<ConsulLine>(dump))
-            await ("Key" in line ? loadKey(line) : ask("agent/service/register", line));
+          for (const line of fromLines<ConsulLine>(dump)) {
+            if ("Key" in line) await loadKey(line);
+            else await ask("Node" in line ? "catalog/register" : "agent/service/register", line);
+          }
         },
       });
     };

@@ -16,7 +16,7 @@ export interface RegistryRecords {
   readonly value?: string;
 }
 
-const INSTANCE = { host: "10.0.0.7", port: 7337, id: "node-1", metadata: { zone: "Zürich" } };
+export const INSTANCE = { host: "10.0.0.7", port: 7337, id: "node-1", metadata: { zone: "Zürich" } };
 export const HELD_KEY = "held";
 export const VALUE_KEY = "orders/$value";
 /** MySQL keeps a value of this size in parts. */
