@@ -42,11 +42,10 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
     if (held?.Session && held.Value !== Value) return undefined;
     const Session = await sessions.open(signal, isAdvisory);
     started(Session);
-    const locks = (Flags: number): Operation[] => [
+    const locks: Operation[] = [
       // Count acquisitions by locking the folder's key, because Consul forgets the count of a deleted key.
-      // Only for nodes of 3a93563f: that key gets `Flags`, because they count their tokens while it has none.
-      { Verb: "lock", Key: folder, Session, Flags },
-      { Verb: "unlock", Key: folder, Session, Flags },
+      { Verb: "lock", Key: folder, Session },
+      { Verb: "unlock", Key: folder, Session },
       ...(held?.Session ? [{ Verb: "unlock", Key: keyOf(key), Session: held.Session } as const] : []),
       { Verb: "lock", Key: keyOf(key), Value, Session },
     ];
@@ -56,7 +55,7 @@ export function consulLease(options: WithServers<ConsulLeaseOptions>): DefinedLe
       const token = nextToken(timeMs, stored?.Flags);
       const Index = stored?.ModifyIndex ?? 0;
       const record: Operation = { Verb: "cas", Key, Index, Flags: token };
-      const written = await transact("the lock", [...locks(token), record], signal);
+      const written = await transact("the lock", [...locks, record], signal);
       // The last token of a key without a record can be any number up to this count.
       const count = Number(written?.[0]?.LockIndex ?? 0);
       if (written) return { token: Math.max(token, count), timeMs, handle: Session };
