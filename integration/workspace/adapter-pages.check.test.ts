@@ -1,11 +1,18 @@
 import { basename } from "node:path";
 import { describe, expect, it } from "vitest";
-import { linkOnSite } from "../../docs/.vitepress/adapters.ts";
+import { linkOnSite, pageOfReadme } from "../../docs/.vitepress/adapters.ts";
 import { adapterNames, workspacePackages } from "../../scripts/lib/workspace.ts";
 
 it("every adapter has a page on the site", () => {
   const adapters = workspacePackages().filter(({ isAdapter }) => isAdapter);
   expect(adapterNames()).toEqual(adapters.map(({ folder }) => basename(folder)).sort());
+});
+
+it("of the other packages, only the command line has a page on the site", () => {
+  const pages = workspacePackages().flatMap(({ folder, isAdapter }) =>
+    isAdapter ? [] : (pageOfReadme(`${folder}/README.md`) ?? []),
+  );
+  expect(pages).toEqual(["packages/cli.md"]);
 });
 
 describe("a link on the site", () => {
