@@ -2,7 +2,7 @@ import type { Candidate } from "./candidate.ts";
 
 export const FLOOR = "floor";
 export const OURS = "rollcall";
-export const PLAIN = "rollcall without a secret";
+const PLAIN = "rollcall without a secret";
 export const ENTITIES = "rollcall entities";
 export const MANY_ACTORS = "rollcall with many actors";
 export const RELEASE = "last release";
