@@ -29,7 +29,14 @@ beforeAll(async () => {
   const names = ["cluster", "entities", "management", "mongodb", "mysql", "postgres", "sqlite", "static", "testkit"];
   const used = PACKED.filter(({ shortName }) => names.includes(shortName));
   consumer = await Consumer.installing(used);
-  for (const name of ["node.mts", "shutdown.mts", "certificates.mts", "disturbed.mts", "first-dial.mts", "simulated.mts"])
+  for (const name of [
+    "node.mts",
+    "shutdown.mts",
+    "certificates.mts",
+    "disturbed.mts",
+    "first-dial.mts",
+    "simulated.mts",
+  ])
     consumer.write(name, readFileSync(new URL(`programs/${name}`, import.meta.url), "utf8"));
   consumer.write("show.ts", fileOfPage("start/tutorial", "show.ts"));
 }, 600_000);

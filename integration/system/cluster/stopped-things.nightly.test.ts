@@ -2,9 +2,10 @@
  * What a program starts and stops while its nodes keep running must leave nothing in their memory. The test is nightly
  * because it computes for more than a minute, mostly to hand over jobs and shards.
  */
-import { register } from "@prometheus-io/client";
+
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { register } from "@prometheus-io/client";
 import { type ClusterSystem, lease } from "@rollcall/cluster";
 import { DistributedActor, deadLetters, receptionKey } from "@rollcall/cluster/actors";
 import { entities, workers } from "@rollcall/entities";
