@@ -170,3 +170,8 @@ describe("a revocation", () => {
     expect(second?.resumed("socket")).toMatchObject({ ...outcome, missed: [expect.anything()] });
   });
 });
+
+it("a kept event needs no decoding by a parser of the program", () => {
+  const kept = new EventPacket("/", [Buffer.from("compressed")], {} as Parser, ["chat", "hello"]).toKeep();
+  expect(kept.data).toEqual(["chat", "hello"]);
+});
