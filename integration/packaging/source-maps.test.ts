@@ -49,7 +49,7 @@ describe.each(PACKED)("the source maps of $manifest.name", (pkg) => {
 describe("a stack trace with --enable-source-maps", () => {
   it.each([
     { kind: "bundled", name: "cluster", call: "ClusterSystem.start('a b')", source: "validate-settings.ts" },
-    { kind: "compiled", name: "static", call: "staticDiscovery(1)", source: "index.ts" },
+    { kind: "compiled", name: "static", call: "staticDiscovery(1)", source: "discovery.ts" },
   ])("names the file and the line of a throw in a $kind package", async ({ name, call, source }) => {
     const packages = PACKED.filter(({ shortName }) => shortName === name);
     await using consumer = await Consumer.installing(packages);
