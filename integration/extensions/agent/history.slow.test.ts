@@ -93,7 +93,11 @@ describe("the agent's history", { timeout: 300_000 }, () => {
     await user.readUntil("end");
     await post("ask", "More");
     (await next()).say("Half ").say("an");
-    await step("text", "text");
+    // The first answer may be compacted by now, so these readers count the texts of the second one alone.
+    for (const count of [1, 2]) {
+      const reader = await newReader().readUntil("question", 2);
+      readers.push(await reader.readUntil("text", count));
+    }
     await post("stop");
 
     await compacted(newReader, "一、𠮷、三");
