@@ -41,7 +41,9 @@ const expectedOf = (fixture: Fixture) => JSON.parse(textIn(fixture, "expected.js
 
 async function expectShop(expect: ExpectStatic, fixture: Fixture, adapter: string, options: object): Promise<void> {
   const { shop = {} } = expectedOf(fixture);
-  const { complaints, found } = await readShopIn(today, adapter, options, Object.keys(shop));
+  // Several shops start at once on one server, and a request that times out would be repeated beside the first one.
+  const patient = { ...options, timeoutMs: IN_TIME_MS };
+  const { complaints, found } = await readShopIn(today, adapter, patient, Object.keys(shop));
   expect(asJson(found)).toEqual(shop);
   expect(complaints).toEqual([]);
 }
