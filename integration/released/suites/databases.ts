@@ -113,7 +113,7 @@ class Turns {
     await system.cluster.joined(host.system.cluster.self);
     for (const { cluster } of [host.system, system]) {
       await this.#expect.poll(() => cluster.explain().downing.record?.arbiter, { timeout: IN_TIME_MS }).toBe("record");
-      this.#expect(cluster.explain().protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
+      this.#expect(cluster.explain().protection).toMatchObject({ requires: ["generated secret"] });
     }
     await this.#expectEarlierTurns(hostWallets(guest, system, true));
   }

@@ -38,8 +38,8 @@ export async function expectOneCluster(world: BackendWorld, nodes = world.runnin
     await world.simulated.clock.settle(each.touch());
     if (!hasRecord) continue;
     expect(arbiterOf(each)).toBe("record");
-    const { differentSettings = [], protection } = each.system.cluster.explain();
-    expect([differentSettings, protection?.exempt]).toEqual([[], []]);
+    const { differentSettings = [] } = each.system.cluster.explain();
+    expect(differentSettings).toEqual([]);
   }
   expect(world.instances.active).toHaveLength(1);
   // Nodes warn when they replace a record that they cannot read.

@@ -62,7 +62,7 @@ export class BackendWorld {
         settings.discovery = simulated.registry.discovery(clock);
         settings.lease = simulated.leases.lease(clock, host);
       } else settings.backend = defineBackend({ name: "simulated", open });
-      if (stage !== "backend") settings.downing = leaseMajority();
+      if (stage !== "backend") Object.assign(settings, { downing: leaseMajority(), insecure: secret === undefined });
       settings.register = (container) => {
         container.registerInstance(CLUSTER_TOKENS.clock, clock);
         container.registerInstance(CLUSTER_TOKENS.random, random);

@@ -88,7 +88,7 @@ describe("a backend with a store and no secret", () => {
     const [first, second] = [await up(), await up()];
     expect([sizeOf(first), warnings]).toEqual([2, []]);
     expect([await admits(first), await admits(second, { secret: OLD })]).toEqual([false, false]);
-    expect(first.cluster.explain().protection).toMatchObject({ requires: ["generated secret"], exempt: [] });
+    expect(first.cluster.explain().protection).toMatchObject({ requires: ["generated secret"] });
     expect(JSON.stringify([first.cluster.explain(), values.get("simulated/$cluster")])).not.toContain(secret());
   });
 
@@ -106,7 +106,16 @@ describe("a backend with a store and no secret", () => {
     const impostor = await world.start({ host, nodeId: id });
     const joining = impostor.cluster.join(newcomer.cluster.self.address, { maxAttempts: 1 });
     await expect(clock.settle(joining)).rejects.toThrow("UNAUTHENTICATED");
-    expect([first, newcomer].map(({ cluster }) => cluster.explain().protection?.exempt)).toEqual([[], []]);
+  });
+
+  it("admits no process that can only write the listing", async () => {
+    const { clock, registry, up, world } = setUp();
+    const member = await up();
+    const writer = await world.start({
+      configure: (settings) => void Object.assign(settings, { discovery: registry.discovery() }),
+    });
+    await clock.advance(30_000);
+    expect([sizeOf(member), member.cluster.membership.get(writer.cluster.self.id)]).toEqual([1, undefined]);
   });
 
   it("stays open with settings.insecure, which rolling restarts can remove", async () => {
@@ -114,6 +123,20 @@ describe("a backend with a store and no secret", () => {
     const open = await up({ insecure: true });
     const closed = await up();
     expect([sizeOf(open), await admits(closed), await admits(open)]).toEqual([2, false, true]);
+  });
+
+  it("forms no second cluster beside listed nodes without the backend, and names the step that was left out", async () => {
+    const { clock, registry, start, up, world } = setUp();
+    const configure = (settings: ClusterSettings) =>
+      void Object.assign(settings, { discovery: registry.discovery(), insecure: true });
+    const [old] = [await world.start({ configure }), await world.start({ configure })];
+    await clock.advance(10_000);
+    const hasty = await start();
+    await clock.advance(60_000);
+    expect(hasty.cluster.situation.message).toContain("settings.insecure");
+    expect([sizeOf(old), sizeOf(hasty)]).toEqual([2, 0]);
+    await clock.settle(hasty.shutdown());
+    expect(sizeOf(await up({ insecure: true }))).toBe(3);
   });
 
   it("has a new secret after all nodes have stopped, and refuses the earlier one", async () => {
