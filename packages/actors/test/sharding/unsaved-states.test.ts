@@ -69,6 +69,23 @@ describe.each(Object.entries(KINDS))("%s", (_, host) => {
     expect(alarms).toBe(1);
   });
 
+  it("fails its first call if a hook that needs another option is a field", async () => {
+    class Reminder extends Counter {
+      onAlarm = () => {};
+    }
+    class Caching extends Counter {
+      onActivate = () => {};
+      onPassivate = () => this.count;
+    }
+    for (const [spec, advice] of [
+      [{ actor: Reminder }, "has onAlarm and no store"],
+      [{ actor: Caching, store: true }, "set handsOverCache: true"],
+    ] as const) {
+      await using world = loggingWorld();
+      await expect(world.clock.settle(host(await world.start(), spec).add())).rejects.toThrow(advice);
+    }
+  });
+
   it.each(["true", "a Store"])("is refused if its constructor gets the option store, as %s", async (given) => {
     await using world = loggingWorld();
     const system = await world.start();
