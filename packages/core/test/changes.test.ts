@@ -60,6 +60,20 @@ describe("a registry that reports changes without the listing", () => {
     expect(lookups).toEqual([0, 5_000, 33_500, 62_000]);
   });
 
+  it("polls are frequent again after the iteration has failed", async () => {
+    const watch = { failed: Promise.withResolvers<never>() };
+    const { clock, state, seen } = world(async function* () {
+      yield await watch.failed.promise;
+    });
+    await clock.advance(100_000);
+    watch.failed.reject(new Error("the watch has broken"));
+    watch.failed = Promise.withResolvers();
+    await clock.advance(1_000);
+    state.nodes = ["b:1"];
+    await clock.advance(5_000);
+    expect(seen).toEqual([["a:1"], ["b:1"]]);
+  });
+
   it("if a poll finds a change, the iteration starts again", async () => {
     let iterations = 0;
     const { clock, state, lookups, seen } = world(async function* ({ signal }) {
