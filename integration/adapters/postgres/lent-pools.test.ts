@@ -1,5 +1,6 @@
 import { createRequire } from "node:module";
 import { createLeaseTableSql, createStoreTablesSql, createTableSql, postgresBackend } from "@rollcall/postgres";
+import { VirtualClock } from "@rollcall/testkit";
 import pg from "pg";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { postgres } from "./programs.ts";
@@ -119,6 +120,32 @@ describe.skipIf(!postgres)("what the application has left on a connection of its
     await discoveryWith({ pool }).lookup();
     await leave(pool, "SET search_path = tenant, public");
     expect(await storeWith({ pool }).peek?.([cart("real")])).toEqual(["kept"]);
+  });
+
+  it("takes back no lease with its ROLLBACK on a single client", async () => {
+    const client = await clientOf(url);
+    const [first, second] = [leaseWith({ pool: client }), leaseWith({ url })];
+    await first.check?.();
+    await client.query("BEGIN");
+    const acquiring = first.acquire("report", { owner: "first" });
+    // A request that the adapter sends at once precedes the last of these.
+    for (const _ of [1, 2, 3]) await client.query("SELECT");
+    await client.query("ROLLBACK");
+    await using held = await acquiring;
+    expect(held).toBeDefined();
+    expect(await second.acquire("report", { owner: "second" })).toBeUndefined();
+  });
+
+  it("does not keep a backend from its record by taking all other connections", async () => {
+    const pool = poolWith({ connectionString: url, max: 4 });
+    const clock = new VirtualClock();
+    await using parts = postgresBackend({ pool, clock, timeoutMs: 20_000 }).open({ system: "shop" });
+    const read = () => parts.lease?.values?.read("shop/$cluster");
+    await read();
+    const taking = Array.from({ length: 10 }, () => pool.connect());
+    onTestFinished(async () => void (await Promise.all(taking.map(async (client) => (await client).release()))));
+    await expect.poll(() => pool.waitingCount).toBeLessThan(8);
+    expect(await outcome(read())).toBe("fine");
   });
 
   it("is not changed by a lookup during a transaction on a single client", async () => {

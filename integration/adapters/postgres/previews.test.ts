@@ -122,6 +122,16 @@ describe.skipIf(!postgres)("a node on PostgreSQL", async () => {
     expect(await use({ url })).toEqual(ALL_REFUSED);
   });
 
+  it.each(["pr_42, public", '"$user", "PR 43", public'])(
+    "stays out if the search_path of the server is %s, although that schema does not exist yet",
+    async (path) => {
+      const { setPath, url } = await database("");
+      await setPath(path);
+      expect(await use({ url })).toEqual(ALL_REFUSED);
+      expect(await keysIn({ url, schema: "public" })).toEqual(["real"]);
+    },
+  );
+
   it("stays out of the schema of its user, if the URL puts another schema before that", async () => {
     const { client, url } = await database();
     await client.query(`CREATE SCHEMA AUTHORIZATION CURRENT_USER; ${ALL_TABLES}`);

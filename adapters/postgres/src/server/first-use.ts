@@ -1,7 +1,7 @@
 import { exposedTo } from "./exposure.js";
 import type { Server } from "./server.js";
 import { type AskRow, type Facts, literal } from "./table.js";
-import { placeColumns, requirePlace } from "./table-place.js";
+import { PLACE_COLUMNS, requirePlace } from "./table-place.js";
 
 /**
  * Finds a table before its first use, with one request. It notes in `server` how later requests get to the same table.
@@ -13,7 +13,7 @@ import { placeColumns, requirePlace } from "./table-place.js";
 export async function findTable(server: Server, ask: AskRow): Promise<Facts> {
   const { found, lent, table } = server;
   const id = `${literal(table.sql)}::regclass`;
-  const query = `SELECT ${placeColumns(server)}, ${exposedTo(id)} AS exposed, current_setting('search_path') AS path,
+  const query = `SELECT ${PLACE_COLUMNS}, ${exposedTo(id)} AS exposed, current_setting('search_path') AS path,
       CASE WHEN has_table_privilege(${id}, 'INSERT') THEN current_setting('role') END AS role
     FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace WHERE pg_class.oid = ${id}`;
   const row = (await ask(query)) ?? {};
