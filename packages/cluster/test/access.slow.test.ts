@@ -139,6 +139,15 @@ describe("a backend with a store and no secret", () => {
     expect(sizeOf(await up({ insecure: true }))).toBe(3);
   });
 
+  it("forms its cluster beside a listed node of another system", async () => {
+    const { clock, registry, start, world } = setUp();
+    const { host, id, port } = (await world.start()).cluster.self;
+    registry.list({ host, port, id, metadata: { system: "billing" } });
+    const node = await start();
+    await clock.advance(30_000);
+    expect(isUp(node)).toBe(true);
+  });
+
   it("has a new secret after all nodes have stopped, and refuses the earlier one", async () => {
     const { admits, clock, secret, up } = setUp();
     const first = await up();
