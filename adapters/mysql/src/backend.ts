@@ -1,8 +1,11 @@
+import { systemClock } from "@rollcall/core";
 import { millisecondsRule, type OptionRules, readOptions, requireOption } from "@rollcall/core/adapter";
 import { type Backend, defineBackend } from "@rollcall/core/backend";
 import { discoveryOn } from "./discovery.js";
 import { leaseOn, MYSQL_LEASE_DEFAULTS } from "./lease.js";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_RULES } from "./server/options.js";
+import { Pool } from "./server/pool.js";
+import { reservingSource } from "./server/reserved.js";
 import { MYSQL_STORE_DEFAULTS, storeOn } from "./store/store.js";
 
 /** Options of {@link mysqlBackend}. */
@@ -39,14 +42,18 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
     open(node) {
       const { system } = node;
       const pool = createPool();
+      const reserving = checked.pool && reservingSource(pool.source, checked.pool, checked.clock ?? systemClock);
+      const ofRecord = reserving ? new Pool(reserving, checked.timeoutMs, undefined, pool.place) : pool;
       const named = { ...checked, node, service: checked.service ?? system };
-      const leaseOf = (service: string) => leaseOn(pool, { ...named, service, timeoutMs: leaseMs }, true);
+      const leaseOf = (service: string) => leaseOn(pool, { ...named, service, timeoutMs: leaseMs }, true, ofRecord);
       return {
         discovery: discoveryOn(pool, named, true),
         lease: leaseOf(named.service),
         store: storeOn(pool, named, { isShared: true }),
         sharedStore: { service: named.service, separatedBy: "another database or tablePrefix", leaseOf },
-        dispose: () => pool.close(),
+        dispose() {
+          for (const each of new Set([pool, ofRecord])) each.close();
+        },
       };
     },
   });

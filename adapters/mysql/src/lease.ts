@@ -54,7 +54,7 @@ export function mysqlLease(options: MysqlLeaseOptions): DefinedLease {
 }
 
 /** Disposing the result closes the pool, unless it is shared. */
-export function leaseOn(pool: Pool, options: MysqlLeaseOptions, isShared = false): DefinedLease {
+export function leaseOn(pool: Pool, options: MysqlLeaseOptions, isShared = false, poolOfValues = pool): DefinedLease {
   const checked = { ...MYSQL_LEASE_DEFAULTS, ...options };
   const { clock = systemClock, random, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
@@ -128,7 +128,7 @@ export function leaseOn(pool: Pool, options: MysqlLeaseOptions, isShared = false
       });
     },
     // Values get their own limit of connections, so that values and leases do not wait for each other.
-    values: valuesOn(requestsOn(pool, part, known), { name, service, table }),
+    values: valuesOn(requestsOn(poolOfValues, part, known), { name, service, table }),
     async check({ signal }) {
       await run(signal, async (session) => {
         await session.requirePrimary();

@@ -60,7 +60,7 @@ const COMMON: readonly UrlForm[] = [
   { url: `${BASE}?charset=utf8mb4?ssl-mode=VERIFY_IDENTITY`, refused: `ssl-mode ${UNVERIFIED}` },
   { url: `${BASE}?charset=utf8mb4;ssl=true`, refused: `ssl ${UNVERIFIED}` },
   { url: `${BASE}?charset=utf8mb4\\u0026tls=true`, refused: `tls ${UNVERIFIED}` },
-  { url: `${BASE}?ssl-mode=REQUIRED&charset=utf8?ssl-ca=${HIDDEN}`, refused: "does not verify the server" },
+  { url: `${BASE}?ssl-mode=REQUIRED&charset=utf8?ssl-ca=${HIDDEN}`, refused: "with the CAs that Node.js trusts" },
   { url: `${BASE}?schema=${HIDDEN}`, refused: `mysql: the parameter schema ${PLACE}` },
   { url: `${BASE}?charset=utf8?database=${HIDDEN}`, refused: "mysql: the parameter database inside" },
   {

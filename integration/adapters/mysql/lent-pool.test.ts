@@ -1,6 +1,7 @@
 /** What the application has left on a connection of its pool. The comments name the sections of MySQL's manual. */
 import { faultProxy } from "@rollcall/conformance";
-import { createTablesSql, mysqlLease, mysqlStore } from "@rollcall/mysql";
+import { createTablesSql, mysqlBackend, mysqlLease, mysqlStore } from "@rollcall/mysql";
+import { VirtualClock } from "@rollcall/testkit";
 import { createPool, type PoolOptions, type RowDataPacket } from "mysql2/promise";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { MysqlServer } from "../../harness/servers/mysql.ts";
@@ -45,6 +46,18 @@ for (const program of [mariadb, mysql]) {
   };
 
   describe(`on ${program.kind}, with a pool of the application`, () => {
+    it("a backend reads its record while the application has taken all other connections", async () => {
+      const { pool } = await open({ connectionLimit: 4 });
+      await using parts = mysqlBackend({ pool, clock: new VirtualClock() }).open({ system: "shop" });
+      const read = () => parts.lease?.values?.read("shop/$cluster");
+      await read();
+      const taken = await Promise.all([1, 2, 3].map(() => pool.getConnection()));
+      const waiting = pool.getConnection();
+      await expect(read()).resolves.toBeUndefined();
+      await parts[Symbol.asyncDispose]();
+      for (const connection of [...taken, await waiting]) connection.release();
+    });
+
     // "Statements That Cause an Implicit Commit"; "Interaction of Table Locking and Transactions"; "XA Transaction States".
     it.each([
       [["START TRANSACTION", DEBIT], ["ROLLBACK"]],

@@ -53,7 +53,7 @@ it.skipIf(!postgres || !namespaces)(
     const args = cases.map(
       ([user, query]) => `postgres://${user}:${ADMIN.secret}@${HOST}:${server.port}/postgres?${query}`,
     );
-    const client = startProgram(`${import.meta.dirname}/programs/look-up.ts`, { prefix: machine.prefix, args });
+    const client = startProgram(`${import.meta.dirname}/../programs/look-up.ts`, { prefix: machine.prefix, args });
     for (const [user, query, expected] of cases) expect(await client.nextLine(), `${user} ${query}`).toEqual(expected);
   },
 );

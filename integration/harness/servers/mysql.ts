@@ -60,8 +60,11 @@ export class MysqlServer implements AsyncDisposable {
     this.process = process;
   }
 
-  /** @param settings options of the server, which also apply after a restart */
-  static async start(mysql: Mysql, settings: Settings = {}): Promise<MysqlServer> {
+  /**
+   * @param settings options of the server, which also apply after a restart
+   * @param prefix command that runs a program on another machine
+   */
+  static async start(mysql: Mysql, settings: Settings = {}, prefix: readonly string[] = []): Promise<MysqlServer> {
     const [template, port] = [await templateOf(mysql), await freePort()];
     let socket = "";
     const process = await ServerProcess.start(mysql.kind.toLowerCase(), async (folder) => {
@@ -69,7 +72,10 @@ export class MysqlServer implements AsyncDisposable {
       await cp(template, join(folder, "data"), { recursive: true });
       const places = { port, socket, bind_address: "127.0.0.1", skip_name_resolve: "ON", tmpdir: folder };
       return {
-        command: commandOf(mysql, join(folder, "data"), { ...places, ...settings }),
+        command: [...prefix, ...commandOf(mysql, join(folder, "data"), { ...places, ...settings })] as [
+          string,
+          ...string[],
+        ],
         env: mysql.env,
         needsOwnSession: true,
         ready: (_child, signal) => answers(() => asRoot(socket, "SELECT 1"), signal),

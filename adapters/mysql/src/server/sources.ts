@@ -1,7 +1,14 @@
 import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { formatEndpoint } from "@rollcall/core";
-import { fileError, PasswordBackoff, readCredentialFile, secretText, tlsOptions } from "@rollcall/core/adapter";
+import {
+  fileError,
+  isLoopback,
+  PasswordBackoff,
+  readCredentialFile,
+  secretText,
+  tlsOptions,
+} from "@rollcall/core/adapter";
 import { whenWithoutTls } from "./greeting.js";
 import { isWrongPassword } from "./logins.js";
 import type { Destination } from "./url.js";
@@ -44,6 +51,8 @@ const GREETING_MS = 1_500;
 /** How long a handshake may go on after `close`. */
 const CLOSE_MS = 500;
 
+const UNVERIFIED = { rejectUnauthorized: false, verifyIdentity: false };
+
 export const givenUp = () => Object.assign(new Error("The connection attempt was given up"), { code: "GIVEN_UP" });
 
 export function destroy(connection: Connection): void {
@@ -74,7 +83,10 @@ export function ownSource(
 
   async function prepare() {
     const { default: driver } = await import("mysql2");
-    const ssl = { rejectUnauthorized: mode.startsWith("verify"), verifyIdentity: mode === "verifyidentity" };
+    const ssl = {
+      rejectUnauthorized: mode === "required" || mode.startsWith("verify"),
+      verifyIdentity: mode === "required" || mode === "verifyidentity",
+    };
     if (profile) Object.assign(ssl, { ca: Object(driver).ConnectionConfig.getSSLProfile(profile).ca });
     for (const [name, file] of Object.entries(files)) {
       const content = await readCredentialFile(file).catch((error) => {
@@ -145,6 +157,11 @@ export function ownSource(
       return await new Promise((resolve, reject) => {
         const opened = prepared.driver.createConnection({ ...prepared.options, stream });
         if (mode === "preferred") whenWithoutTls(stream, () => Object.assign(opened.config, { ssl: false }));
+        stream.once("connect", () => {
+          // No network lies between the two ends, or a tunnel that has its own protection does.
+          const isLocal = Boolean(path) || isLoopback(stream.remoteAddress ?? "");
+          if (mode === "required" && isLocal) Object.assign(Object(opened.config.ssl), UNVERIFIED);
+        });
         const connection = opened as unknown as Connection;
         const fail = (error: unknown) => {
           destroy(connection);

@@ -5,7 +5,8 @@ import type { Destination } from "./url.js";
 const PROTECTION: Readonly<Record<Destination["mode"], string>> = {
   disabled: "connects without TLS",
   preferred: "uses TLS only if the server offers it, and does not verify the server",
-  required: "uses TLS, but does not verify the server",
+  noverify: "uses TLS, but does not verify the server",
+  required: "uses TLS, and verifies the server with the CAs that Node.js trusts, unless it is on loopback",
   verifyca: "uses TLS, but does not check the name of the server",
   verifyidentity: "uses TLS, and verifies the server",
 };
