@@ -136,6 +136,29 @@ describe.skipIf(!postgres)("what the application has left on a connection of its
     expect(await second.acquire("report", { owner: "second" })).toBeUndefined();
   });
 
+  it("does not starve a lease on a single client that is never idle", async () => {
+    const client = await clientOf(url);
+    let isBusy = true;
+    const query = async () => {
+      while (isBusy) await client.query("SELECT pg_sleep(0.005)");
+    };
+    const loops = [query(), query()];
+    const acquired = await outcome(leaseWith({ pool: client }).acquire("busy", { owner: "first" }));
+    isBusy = false;
+    await Promise.all(loops);
+    expect(acquired).toBe("fine");
+  });
+
+  it("loses only one connection to the backends of several nodes", async () => {
+    const pool = poolWith({ connectionString: url, max: 4 });
+    await using nodes = new AsyncDisposableStack();
+    for (const _ of [1, 2, 3]) {
+      const backend = postgresBackend({ pool, clock: new VirtualClock(), timeoutMs: 20_000 });
+      await nodes.use(backend.open({ system: "shop" })).lease?.values?.read("shop/$cluster");
+    }
+    expect(pool.totalCount - pool.idleCount).toBe(1);
+  });
+
   it("does not keep a backend from its record by taking all other connections", async () => {
     const pool = poolWith({ connectionString: url, max: 4 });
     const clock = new VirtualClock();

@@ -176,6 +176,7 @@ describe.skipIf(!postgres)("a node on PostgreSQL", async () => {
   it.each([
     ["the path of Supabase", "CREATE SCHEMA extensions", '"\\$user", public, extensions'],
     ["the path of Heroku", "CREATE SCHEMA heroku_ext", '"$user", public, heroku_ext'],
+    ["its tables in the schema of the user", "CREATE SCHEMA AUTHORIZATION app", "DEFAULT"],
     ["a schema of the user that is newer than the tables", `${GRANTED} CREATE SCHEMA AUTHORIZATION app`, "DEFAULT"],
     [
       "a first schema in which it cannot create",

@@ -12,7 +12,8 @@ import { type Exchange, Responses } from "./responses.js";
 
 /** What this file uses of the class `Query` of `pg`. */
 interface Query {
-  submit(connection: Connection): void;
+  /** If it returns an error, `pg` fails the query and goes on with the next one. */
+  submit(connection: Connection): unknown;
   handleCommandComplete(message: unknown, connection: Connection): void;
   handleError(error: Error, connection: Connection): void;
   query_timeout?: number | undefined;
@@ -41,6 +42,9 @@ const unnamed = (text: string): QueryConfig => ({ name: "", text, types: UNPARSE
 /** The text has not run, because of a pooler or of another request. The request will work on another connection. */
 export class FlowRefusedError extends Error {}
 
+/** Nothing was sent, because the application had a transaction open when it was the request's turn. */
+export class InTransactionError extends Error {}
+
 /** Sends requests on the connections to one server. */
 export class Sender {
   readonly #isShared: boolean;
@@ -58,8 +62,10 @@ export class Sender {
    * After an error, a connection that is not shared may be in a failed transaction.
    *
    * @param timeoutMs replaces `query_timeout` of the client
+   * @param staysOut whether a request fails with {@link InTransactionError} instead of joining a transaction. That needs
+   *   a client that sends each query only at its turn
    */
-  send(client: Queryable, request: string | Request, timeoutMs?: number): Promise<unknown> {
+  send(client: Queryable, request: string | Request, timeoutMs?: number, staysOut = false): Promise<unknown> {
     const plain = (text: string, values?: string[]) =>
       client.query({ text, values, types: UNPARSED, query_timeout: timeoutMs } as QueryConfig);
     if (typeof request === "string") return plain(request);
@@ -72,7 +78,7 @@ export class Sender {
         .then(() => plain(request.carrier, request.values.map(String)))
         .then(() => plain(`${request.text}; COMMIT`));
     }
-    const submit = () => this.#submit(client, Query, request, timeoutMs);
+    const submit = () => this.#submit(client, Query, request, timeoutMs, staysOut);
     // In pipeline mode, a response to the last user of a pool's connection may be under way.
     const isBusy = !this.#isShared && Reflect.get(client, "pipeline") && !Reflect.get(client, "readyForQuery");
     return isBusy ? plain("SELECT").then(submit) : submit();
@@ -93,7 +99,13 @@ export class Sender {
     });
   }
 
-  #submit(client: Queryable, Query: QueryClass, request: Request, timeoutMs: number | undefined): Promise<unknown> {
+  #submit(
+    client: Queryable,
+    Query: QueryClass,
+    request: Request,
+    timeoutMs: number | undefined,
+    staysOut: boolean,
+  ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const waits = this.#maySync === undefined;
       const query = new Query(unnamed(request.text), (error, results) => {
@@ -109,7 +121,7 @@ export class Sender {
         this.#maySync === false
           ? withoutSync(query, request)
           : { submit: (connection) => Responses.of(connection).expect(this.#write(connection, request, waits)) };
-      client.query(Object.assign(query, overrides));
+      client.query(Object.assign(query, overrides, staysOut && outsideTransaction(overrides)));
     });
   }
 
@@ -144,6 +156,12 @@ export class Sender {
     connection.stream.uncork?.();
     return exchange;
   }
+}
+
+function outsideTransaction({ submit }: Partial<Query>): Pick<Query, "submit"> {
+  return {
+    submit: (connection) => (Responses.of(connection).status === "I" ? submit?.(connection) : new InTransactionError()),
+  };
 }
 
 function withoutSync(query: Query, request: Request): Query {

@@ -89,7 +89,7 @@ export async function withSession<T>(
     new Promise<Result[]>((resolve, reject) => {
       if (isGivenUp) throw use.signal.reason;
       running = session.query(request, use);
-      const timer = scheduleTimeout(clock, timeoutMs, () => giveUp(new Error("Statement timeout")));
+      const timer = scheduleTimeout(clock, timeoutMs, () => giveUp(timeoutOf(session)));
       const end = () => {
         running = interrupt = undefined;
         timer.cancel();
@@ -142,6 +142,15 @@ export async function withSession<T>(
     parent.removeEventListener("abort", onAbort);
   }
 }
+
+/** The limit of Linux. Most process ids that a pooler makes up are above it. */
+const MAX_PROCESS_ID = 2 ** 22;
+
+export const seemsPooled = ({ processID }: Session["client"]): boolean => Number(processID) >>> 0 > MAX_PROCESS_ID;
+
+/** A pooler that has no free session lets a statement wait, and does not say so. */
+const timeoutOf = ({ client }: Session) =>
+  new Error(`Statement timeout${seemsPooled(client) ? " behind a pooler" : ""}`);
 
 /** Gives up what is still in progress, and closes what the adapter has opened. */
 export function endSessions(sessions: Sessions): Promise<void> {

@@ -2,10 +2,7 @@ import type { Client } from "pg";
 import { selectOnPrimary } from "./requests.js";
 import { Responses } from "./responses.js";
 import { Sender } from "./sender.js";
-import type { Result, Session } from "./sessions.js";
-
-/** The limit of Linux. Most process ids that a pooler makes up are above it. */
-const MAX_PROCESS_ID = 2 ** 22;
+import { type Result, type Session, seemsPooled } from "./sessions.js";
 
 /** Chooses the flow for the only connection of an application, without an attempt that could close it. */
 export async function senderFor(client: Client & Session["client"], timeoutMs: number): Promise<Sender> {
@@ -16,7 +13,7 @@ export async function senderFor(client: Client & Session["client"], timeoutMs: n
   const ask = (text: string) => cautious.send(client, text, timeoutMs) as Promise<Result>;
   const { rows } = await ask(selectOnPrimary("SELECT pg_backend_pid()::text AS id"));
   if (rows[0]?.id !== String(client.processID) && responses.status === "I") {
-    if (Number(client.processID) >>> 0 > MAX_PROCESS_ID) return cautious;
+    if (seemsPooled(client)) return cautious;
     try {
       // Pgpool-II may have passed on the process id of a standby.
       await ask("SHOW pool_version");
