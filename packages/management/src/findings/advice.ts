@@ -17,8 +17,8 @@ export const REFUSAL_ADVICE: Readonly<Record<RejectionCode, readonly [why: strin
     "Check the certificates, and the CAs that both sides trust (settings.tls).",
   ],
   INCOMPATIBLE_PROTOCOL: [
-    "its version of Rollcall is too old or too new",
-    "Install the release of the members or the next one, or stop all nodes for the upgrade.",
+    "its version of Rollcall is too old or too new, or a transport does not encrypt",
+    "Install the release of the members or the next one, or stop all nodes for the upgrade. With a secret, a transport of your own has to encrypt.",
   ],
   NOT_UNDERSTOOD: [
     "another program connects to this port",

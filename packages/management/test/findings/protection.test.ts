@@ -1,7 +1,6 @@
-import { CLUSTER_TOKENS, type ClusterSettings, type ClusterSystem, type Transport } from "@rollcall/cluster";
+import type { ClusterSettings, ClusterSystem } from "@rollcall/cluster";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { changing } from "../../../membership/test/support/talkers.js";
 import { findAll } from "../../src/findings/find-all.js";
 import { describeProtection } from "../../src/findings/protection.js";
 import { pictureFrom } from "../support/picture.js";
@@ -42,27 +41,9 @@ describe("explain", () => {
     ]);
   });
 
-  it("names a peer with a plain connection, and reports it when a deploy should have ended", async () => {
-    await using world = new SimulatedCluster({ backend: true, seed: 1 });
-    const first = await world.start();
-    const plain = changing(() => ({ encryption: undefined }));
-    await world.start({
-      configure(settings) {
-        settings.register = (container) => {
-          const transport = container.resolve<Transport>(CLUSTER_TOKENS.transport);
-          container.registerInstance(CLUSTER_TOKENS.transport, plain(transport, ""));
-        };
-      },
-    });
-    await world.clock.advance(60_000);
-    const picture = pictureFrom(world, first);
-    const after = (uptimeMs: number) =>
-      findAll({ ...picture, reports: picture.reports.map((each) => ({ ...each, uptimeMs })) });
-    expect(describeProtection(picture)[0]).toMatch(/; traffic with 10.0.0.2:7337 is not encrypted.$/);
-    expect(after(3_000_000)).toEqual([]);
-    expect(after(3_600_000)).toMatchObject([
-      { code: "CONNECTION_NOT_ENCRYPTED", what: expect.stringContaining("10.0.0.2:7337 is not encrypted") },
-    ]);
+  it("names a peer whose connection is still plain during a transition", async () => {
+    const lines = await explain(false, { secret: SECRET, transition: "secret" }, { insecure: true });
+    expect(lines).toContainEqual(expect.stringMatching(/; traffic with 10.0.0.2:7337 is not encrypted.$/));
   });
 
   it("reports a placeholder, and a transition that has not ended", async () => {

@@ -19,18 +19,37 @@ const dial = (talkers: Talkers, from: Talker, to: Talker) =>
 
 describe("two nodes", () => {
   it.each([
-    ["encrypt with a secret", true, undefined, 0],
-    ["do not encrypt without a secret", false, undefined, 1],
-    ["stay plain if the dialling node cannot encrypt", true, "10.0.0.1", 1],
-    ["stay plain if the responding node cannot encrypt", true, "10.0.0.2", 1],
-  ])("%s", async (_, hasSecret, older, plain) => {
+    ["encrypt with a secret", true, {}, 0],
+    ["do not encrypt without a secret", false, {}, 1],
+    ["with a secret accept a transport that encrypts by itself", true, { encryption: undefined, isEncrypted: true }, 0],
+  ])("%s", async (_, hasSecret, changes, plain) => {
     const talkers = hasSecret ? secretTalkers() : new Talkers();
-    talkers.wrap = changing((_, host) => (host === older ? { encryption: undefined } : {}));
+    talkers.wrap = changing(() => changes);
     const [a, b] = await talkers.pair();
     a.say(b, "hello");
     await talkers.clock.advance(100);
     expect(heardFrom(b, a)).toEqual(["hello"]);
     expect([a, b].map(({ associations }) => associations.unencrypted.length)).toEqual([plain, plain]);
+  });
+
+  const PLAIN = { encryption: undefined };
+  const CLAIMED = { encryption: undefined, isEncrypted: true };
+  it.each([
+    ["neither transport encrypts", PLAIN, PLAIN, "them"],
+    ["the dialling node cannot encrypt", PLAIN, {}, "them"],
+    ["the responding node cannot encrypt", {}, PLAIN, "them"],
+    ["only the dialling node considers it encrypted", CLAIMED, {}, "them"],
+    ["only the responding node considers it encrypted", {}, CLAIMED, "us"],
+  ])("with a secret refuse a connection if %s, and both know why", async (_, dialling, responding, refusedBy) => {
+    const talkers = secretTalkers();
+    talkers.wrap = changing((_, host) => (host === "10.0.0.1" ? dialling : responding));
+    const [a, b] = await talkers.pair();
+    const rejection = { code: "INCOMPATIBLE_PROTOCOL", reason: expect.stringMatching(/does not encrypt.*yourself$/) };
+    expect(await talkers.clock.settle(a.associations.dial(b.self, undefined))).toMatchObject({ rejection });
+    await talkers.clock.advance(100);
+    expect([a.rejections, b.rejections, a.refusedBy]).toMatchObject([[rejection], [rejection], [refusedBy]]);
+    expect([a.associations.open, b.associations.open]).toEqual([0, 0]);
+    expect(await talkers.end(a, b)).toEqual(NOTHING_LEFT);
   });
 });
 
