@@ -12,7 +12,10 @@ export interface ClusterCollaborators {
   readonly nodeId: () => string;
   /** Creates 32 bytes for one handshake with a secret. Default: the cryptographic random source. */
   readonly nonce: () => Uint8Array;
-  /** Default: TCP. */
+  /**
+   * Default: TCP. With another transport, a node beyond loopback still needs a secret or `settings.insecure`, and a
+   * singleton still needs a strategy for partitions. Only a simulation, which replaces `clock` too, needs neither.
+   */
   readonly transport: Transport;
   /** Default: `settings.logger`. */
   readonly logger: Logger;
