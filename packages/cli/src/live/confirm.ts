@@ -2,12 +2,15 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { type OptionValues, UsageError } from "../command-line/command.js";
 import { printable, wrap } from "../terminal/text.js";
+import { READ_TOKEN_VARIABLE } from "./live-options.js";
 import type { LiveSession } from "./live-session.js";
 
 /** @param why as part of a sentence. @throws UsageError */
 export function requireToken({ options }: LiveSession, why = "this changes the cluster"): void {
-  if (options.token === undefined)
-    throw new UsageError(`${why}, so it needs the token: --token-file FILE, or ROLLCALL_TOKEN`);
+  const advice = `${why}, so it needs the token: --token-file FILE, or ROLLCALL_TOKEN`;
+  if (options.token === undefined) throw new UsageError(advice);
+  if (options.token.from === READ_TOKEN_VARIABLE)
+    throw new UsageError(`${advice}. ${READ_TOKEN_VARIABLE} only reads reports`);
 }
 
 /** Says what will happen, and asks whether to go on. @throws UsageError if there is no terminal to ask */

@@ -6,6 +6,7 @@ import { DEFAULT_PORT, parseManagementUrl } from "./connection/management-url.js
 import { readProxyLogin } from "./connection/proxy-login.js";
 
 const TOKEN_VARIABLE = "ROLLCALL_TOKEN";
+export const READ_TOKEN_VARIABLE = "ROLLCALL_READ_TOKEN";
 
 /** The options of all commands for a live node. */
 export const LIVE_OPTIONS = {
@@ -30,7 +31,7 @@ export const LIVE_OPTIONS = {
   "token-file": {
     type: "string",
     value: "FILE",
-    help: `The file with the token. Default: ${TOKEN_VARIABLE}.`,
+    help: `Default: ${TOKEN_VARIABLE}, or ${READ_TOKEN_VARIABLE}.`,
   },
   json: { type: "boolean", help: "Print JSON." },
 } satisfies OptionSpecs;
@@ -58,7 +59,7 @@ export function readLiveOptions(values: OptionValues, env: Readonly<Record<strin
       : { where: String(discovery), at: String(port) };
   return {
     node,
-    token: readToken(values["token-file"], env[TOKEN_VARIABLE]),
+    token: readToken(values["token-file"], env),
     proxyLogin: readProxyLogin(env),
     json: json === true,
   };
@@ -73,12 +74,15 @@ export function readNumber(values: OptionValues, name: string, byDefault: number
   return number;
 }
 
-function readToken(file: OptionValues[string], variable = ""): Token | undefined {
-  if (file === undefined && variable === "") return undefined;
-  const from = file === undefined ? TOKEN_VARIABLE : `--token-file ${file}`;
+/** Takes the first that is given: the file, the variable with the full token, the variable with the read token. */
+function readToken(file: OptionValues[string], env: Readonly<Record<string, string | undefined>>): Token | undefined {
+  const variable = env[TOKEN_VARIABLE] ? TOKEN_VARIABLE : READ_TOKEN_VARIABLE;
+  const value = env[variable] ?? "";
+  if (file === undefined && value === "") return undefined;
+  const from = file === undefined ? variable : `--token-file ${file}`;
   let text: string;
   try {
-    text = secretText(file === undefined ? variable : readFileSync(String(file)));
+    text = secretText(file === undefined ? value : readFileSync(String(file)));
   } catch (error) {
     throw new UsageError(`--token-file: ${fileError(error).message}`);
   }

@@ -4,7 +4,15 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, normalize } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { rollcall, startCluster, startServer, TOKEN, unusedAddress, withToken } from "../support/live-node.js";
+import {
+  rollcall,
+  startCluster,
+  startServer,
+  TOKEN,
+  unusedAddress,
+  withReadToken,
+  withToken,
+} from "../support/live-node.js";
 
 function folder(): string {
   const path = mkdtempSync(join(tmpdir(), "rollcall-live-"));
@@ -64,7 +72,7 @@ describe("a command for a live node", () => {
   });
 
   it("sends the token from the file or the environment, and says what is missing without it", async () => {
-    const { urls } = await startCluster(1, { requireToken: true });
+    const { urls } = await startCluster(1);
     const file = join(folder(), "token");
     writeFileSync(file, `${TOKEN}\n`);
     const members = ["members", "--url", urls[0]];
@@ -79,10 +87,34 @@ describe("a command for a live node", () => {
     expect(wrong.err).not.toContain("another-token");
   });
 
+  it("sends the read token of the environment, unless the environment has the full token too", async () => {
+    const { urls } = await startCluster(1);
+    const members = ["members", "--url", urls[0]];
+    expect((await rollcall(members)).err).toContain("Set ROLLCALL_READ_TOKEN");
+    expect(await rollcall(members, withReadToken())).toMatchObject({ code: 0, err: "" });
+    const both = withToken();
+    both.env.ROLLCALL_READ_TOKEN = "another-token-of-24-letters";
+    expect(await rollcall(members, both)).toMatchObject({ code: 0, err: "" });
+    const wrong = withToken("");
+    wrong.env.ROLLCALL_READ_TOKEN = "another-token-of-24-letters";
+    expect((await rollcall(members, wrong)).err).toContain("does not accept the token from ROLLCALL_READ_TOKEN");
+  });
+
+  it.each([
+    "leave --yes",
+    "down 10.0.0.9:7337 --yes",
+    "call wallet ada add",
+    "entity show gala --values",
+    "entity show gala --erase --yes",
+  ])("rollcall %s asks for the full token if the environment has only the read token", async (line) => {
+    const { code, err } = await rollcall([...line.split(" "), "--url", await unusedAddress()], withReadToken());
+    expect([code, err]).toEqual([2, expect.stringContaining("ROLLCALL_READ_TOKEN only reads reports")]);
+  });
+
   it("finds a node by discovery, on the port of its management", async () => {
     const { systems, urls } = await startCluster(1);
     const found = ["members", "--discovery", `static:${systems[0].cluster.self.address}`, "--port"];
-    expect(await rollcall([...found, new URL(urls[0]).port])).toMatchObject({ code: 0, err: "" });
+    expect(await rollcall([...found, new URL(urls[0]).port], withToken())).toMatchObject({ code: 0, err: "" });
     const address = await unusedAddress();
     const { code, err } = await rollcall([...found, new URL(`http://${address}`).port]);
     const why = `lists 1 node, and no management responds there. No server listens at ${address}.`;

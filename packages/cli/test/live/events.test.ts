@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { rollcall, startCluster, startServer, unusedAddress } from "../support/live-node.js";
+import { rollcall, startCluster, startServer, unusedAddress, withReadToken } from "../support/live-node.js";
 import { MemoryTerminal } from "../support/memory-terminal.js";
 
 const line = (data: object) => `data: ${JSON.stringify(data)}\n\n`;
@@ -8,7 +8,7 @@ const MEMBERS = { self: "orders@10.0.0.7:7337#1", leader: "orders@10.0.0.7:7337#
 describe("rollcall events", () => {
   it("follows a cluster until Ctrl-C, and exits with 0", async () => {
     const { systems, urls } = await startCluster(2);
-    const terminal = new MemoryTerminal();
+    const terminal = withReadToken();
     const running = rollcall(["events", "--url", urls[0]], terminal);
     await expect.poll(() => terminal.out).toMatch(/^\d\d:\d\d:\d\d {2}orders has 2 members; \S+ leads\n/);
     await systems[1]?.shutdown();

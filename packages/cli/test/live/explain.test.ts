@@ -1,6 +1,6 @@
 import type { ClusterExplanation } from "@rollcall/cluster";
 import { describe, expect, it } from "vitest";
-import { rollcall, startCluster, startServer } from "../support/live-node.js";
+import { rollcall, startCluster, startServer, withReadToken } from "../support/live-node.js";
 
 const OTHER = "orders@10.0.0.8:7337#2";
 const DOUBT = { id: "2", reachability: "unreachable", because: "refused", sinceMs: 7_000, suspectedBy: [] } as const;
@@ -21,19 +21,19 @@ async function explainWith(change: (healthy: ClusterExplanation) => object) {
 describe("rollcall explain", () => {
   it("says that nothing is wrong with a healthy node, and exits with 0", async () => {
     const { systems, urls } = await startCluster(2);
-    const { code, out } = await rollcall(["explain", "--url", urls[0]]);
+    const { code, out } = await rollcall(["explain", "--url", urls[0]], withReadToken());
     // Notices follow on a busy machine.
     const verdict = `${systems[0].cluster.self.address} is up and knows 2 members. Nothing is wrong.\n`;
     expect([code, out.slice(0, verdict.length)]).toEqual([0, verdict]);
     const { address } = (systems[1] ?? systems[0]).cluster.self;
-    expect((await rollcall(["explain", address, "--all", "--url", urls[0]])).out).toMatch(
+    expect((await rollcall(["explain", address, "--all", "--url", urls[0]], withReadToken())).out).toMatch(
       new RegExp(`^${address} is up and [\\s\\S]*\\n\\nnode +${address} `),
     );
   });
 
   it("exits with 1 if the other node is no member, and says so", async () => {
     const { urls } = await startCluster(1);
-    const { code, err } = await rollcall(["explain", "10.0.0.9:7337", "--url", urls[0]]);
+    const { code, err } = await rollcall(["explain", "10.0.0.9:7337", "--url", urls[0]], withReadToken());
     expect([code, err]).toEqual([1, expect.stringContaining('"10.0.0.9:7337" is not a member of this cluster')]);
   });
 

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import type { MembersReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
-import { rollcall, startCluster, startServer } from "../support/live-node.js";
+import { rollcall, startCluster, startServer, withReadToken } from "../support/live-node.js";
 
 const NODE = "orders@10.0.0.7:7337#1";
 
@@ -29,7 +29,7 @@ function serve(...members: object[]): Promise<string> {
 describe("rollcall members", () => {
   it("prints the members of a cluster in 80 columns, and exits with 0", async () => {
     const { systems, urls } = await startCluster(2);
-    const { code, out, err } = await rollcall(["members", "--url", urls[0]]);
+    const { code, out, err } = await rollcall(["members", "--url", urls[0]], withReadToken());
     expect([code, err]).toEqual([0, ""]);
     expect(out).toMatch(/^orders has 2 members\.\n\n {2}ADDRESS +STATUS {2}REACHABILITY\n/);
     for (const { cluster } of systems) expect(out).toContain(`  ${cluster.self.address}  up      reachable`);
@@ -46,7 +46,7 @@ describe("rollcall members", () => {
 
   it("prints one document with --json", async () => {
     const { systems, urls } = await startCluster(1);
-    const { out } = await rollcall(["members", "--json", "--url", urls[0]]);
+    const { out } = await rollcall(["members", "--json", "--url", urls[0]], withReadToken());
     expect(JSON.parse(out)).toMatchObject({ self: String(systems[0].cluster.self), members: [{}], problems: [] });
   });
 
@@ -66,7 +66,7 @@ describe("rollcall members", () => {
     const { self } = (systems[1] ?? systems[0]).cluster;
     systems[0].cluster.down(self);
     await expect.poll(() => systems[0].cluster.membership.size).toBe(1);
-    const ask = (...args: string[]) => rollcall([...args, "--url", urls[0]]);
+    const ask = (...args: string[]) => rollcall([...args, "--url", urls[0]], withReadToken());
     const out = expect.stringContaining(`! ${self.address} was downed at`);
     expect(await ask("members")).toMatchObject({ code: 1, out });
     expect(await ask("explain")).toMatchObject({ code: 1, out });

@@ -2,13 +2,13 @@ import type { NodesReport } from "@rollcall/management";
 import { describe, expect, it } from "vitest";
 import { nodesText } from "../../src/live/output/nodes-text.js";
 import { plainPalette } from "../../src/terminal/terminal.js";
-import { rollcall, startCluster } from "../support/live-node.js";
+import { READ_TOKEN, rollcall, startCluster, withReadToken } from "../support/live-node.js";
 import { InteractiveTerminal } from "../support/memory-terminal.js";
 
 describe("rollcall top", () => {
   it("prints all nodes once if the output is no terminal", async () => {
     const { systems, urls } = await startCluster(2);
-    const { code, out } = await rollcall(["top", "--url", urls[0]]);
+    const { code, out } = await rollcall(["top", "--url", urls[0]], withReadToken());
     expect(code).toBe(0);
     expect(out).toMatch(/^orders: 2 nodes {3}\S+ leads {3}\d\d:\d\d:\d\d\n\nNODE +STATUS +UPTIME +MEMORY/);
     for (const { cluster } of systems) expect(out).toMatch(new RegExp(`\n${cluster.self.address} +up +\\d+ (s|min)`));
@@ -20,6 +20,7 @@ describe("rollcall top", () => {
   ])("refreshes in place on a terminal, and restores it after %s", async (_, key) => {
     const { urls } = await startCluster(1);
     const terminal = new InteractiveTerminal();
+    terminal.env.ROLLCALL_READ_TOKEN = READ_TOKEN;
     const running = rollcall(["top", "--every", "0.5", "--url", urls[0]], terminal);
     await expect.poll(() => terminal.out.split("\u001b[H").length).toBeGreaterThan(2);
     expect([terminal.stdin.isRaw, terminal.out.startsWith("\u001b[?1049h")]).toEqual([true, true]);

@@ -9,6 +9,7 @@ import { runProgram } from "../../src/program.js";
 import { MemoryTerminal } from "./memory-terminal.js";
 
 export const TOKEN = "0123456789abcdef-token";
+export const READ_TOKEN = "0123456789abcdef-reads";
 
 /** A cluster of nodes in this process, each with a management. */
 export async function startCluster(size: number, options: ManagementServerOptions = {}) {
@@ -26,7 +27,7 @@ export async function startCluster(size: number, options: ManagementServerOption
       settings.announce = false;
     });
     onTestFinished(() => system.shutdown());
-    const { url } = await managementServer(system, { port: 0, token: TOKEN, ...options });
+    const { url } = await managementServer(system, { port: 0, token: TOKEN, readToken: READ_TOKEN, ...options });
     systems.push(system);
     urls.push(url);
   }
@@ -64,5 +65,12 @@ export async function rollcall(args: readonly string[], terminal = new MemoryTer
 export function withToken(text = TOKEN): MemoryTerminal {
   const terminal = new MemoryTerminal();
   terminal.env.ROLLCALL_TOKEN = text;
+  return terminal;
+}
+
+/** A terminal whose commands know only the read token. */
+export function withReadToken(): MemoryTerminal {
+  const terminal = new MemoryTerminal();
+  terminal.env.ROLLCALL_READ_TOKEN = READ_TOKEN;
   return terminal;
 }

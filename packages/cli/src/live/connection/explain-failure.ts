@@ -64,5 +64,5 @@ export function explainReported({ error }: ErrorReport, url: URL, tokenFrom: str
   }
   if (code !== "UNAUTHORIZED") return `${message} (${code})`;
   if (tokenFrom !== undefined) return `${url.host} does not accept the token from ${tokenFrom}.`;
-  return `${url.host} wants a token. Write the token of the program to a file and add --token-file FILE, or set ROLLCALL_TOKEN.`;
+  return `${url.host} wants a token. Set ROLLCALL_READ_TOKEN or ROLLCALL_TOKEN to the value that the node has, or write that value to a file and add --token-file FILE.`;
 }
