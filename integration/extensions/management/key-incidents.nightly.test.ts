@@ -6,8 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findServer } from "../../../scripts/lib/server-report.ts";
 import { findPostgres, type Postgres, PostgresServer } from "../../harness/servers/postgres.ts";
 import { quotedFor } from "./incidents/support/guide.ts";
-import { Seats, TOKEN } from "./incidents/support/seats.ts";
+import { READ_TOKEN, Seats, TOKEN } from "./incidents/support/seats.ts";
 import { accessibilityProblems, Browser, type Chromium, findChromium } from "./page/support/browser.ts";
+import { signIn } from "./page/support/operator.ts";
 
 const chromium = await findServer("chromium", findChromium);
 const postgres = await findServer("postgres", findPostgres);
@@ -31,6 +32,15 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
   });
   afterAll(() => ending.disposeAsync());
 
+  /** Opens the page with the read token, so that a repair asks for the full token. */
+  async function openPage() {
+    const opened = await browser.open(seats.url);
+    await signIn(opened.page, READ_TOKEN);
+    return opened;
+  }
+
+  const get = (path: string) => fetch(seats.url + path, { headers: { authorization: `Bearer ${READ_TOKEN}` } });
+
   /** Checks the page. `ROLLCALL_SCREENS` is a folder for its pictures. */
   async function check(page: Page, picture: string): Promise<void> {
     expect(await accessibilityProblems(page)).toEqual([]);
@@ -50,7 +60,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     expect((await seats.run("rollcall keys")).text).toMatch(
       /Failed calls\n +[\d,]+ {2}premiere\n.*Most calls\n +[\d,]+ {2}premiere/s,
     );
-    const { faults, page } = await browser.open(seats.url);
+    const { faults, page } = await openPage();
     await page.locator("#keys button", { hasText: "premiere" }).first().waitFor();
     await check(page, "hot-key");
 
@@ -58,7 +68,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     const [made, failed] = (["made", "failed"] as const).map((name) =>
       counts.reduce((sum, each) => sum + each[name], 0),
     );
-    const { nodes } = (await (await fetch(`${seats.url}/nodes`)).json()) as NodesReport;
+    const { nodes } = (await (await get("/nodes")).json()) as NodesReport;
     expect(summariseCalls({ reports: nodes })).toMatchObject({ calls: made, errors: failed });
     const number = (text = "") => Number(text.replaceAll(",", ""));
     const top = [...(await seats.run("rollcall top")).text.matchAll(/^Show\.\w+ +[\d,]+ +([\d,]+)/gm)];
@@ -66,7 +76,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     await expect
       .poll(async () => number((await page.locator("#calls").textContent())?.match(/([\d,]+) errors since/)?.[1]))
       .toBe(failed);
-    const metrics = await (await fetch(`${seats.url}/metrics`)).text();
+    const metrics = await (await get("/metrics")).text();
     const outcomes = [...metrics.matchAll(/^rollcall_call_outcomes_total.*outcome="[A-Z_]+".* (\d+)$/gm)];
     expect(outcomes.reduce((sum, [, value]) => sum + number(value), 0)).toBe(counts[0]?.failed);
     expect([metrics.includes("premiere"), faults]).toEqual([false, []]);
@@ -110,7 +120,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
 
   it("gives up a call that hangs, reads values and erases a key on the page, with the token", async () => {
     await seats.nodes[1]?.ask("hang", ODD_KEY);
-    const { faults, page } = await browser.open(seats.url);
+    const { faults, page } = await openPage();
     page.on("dialog", (dialog) => void (dialog.type() === "confirm" ? dialog.accept() : dialog.dismiss()));
     const press = (name: string) => page.getByRole("button", { name }).click();
     const outcome = () => page.locator("#entity-outcome").textContent();
@@ -139,7 +149,7 @@ describe.skipIf(!chromium || !postgres)("the operator of three processes with on
     // The first calls to new processes can time out on a busy machine, and the next call must not be repeated.
     await expect.poll(() => seats.nodes[0]?.ask("bookTour")).toBe(0);
     await seats.nodes[0]?.ask("cancel", "gala", ODD_KEY);
-    const { faults, page } = await browser.open(seats.url);
+    const { faults, page } = await openPage();
     page.on("dialog", (dialog) => void (dialog.type() === "confirm" ? dialog.accept() : dialog.dismiss()));
     const press = (name: string) => page.getByRole("button", { name }).first().click();
     const outcome = () => page.locator("#entity-outcome").textContent();

@@ -27,7 +27,7 @@ function nodes() {
     onTestFinished(() => system.shutdown());
     if (kind === "none") return { system, target: "" };
     if (kind === "server") {
-      const { url } = await managementServer(system, { port: 0, readToken: token, requireToken: true });
+      const { url } = await managementServer(system, { port: 0, readToken: token });
       return { system, target: new URL(url).host };
     }
     const server = createServer().listen(0, "127.0.0.1");

@@ -1,6 +1,6 @@
 import { ClusterSystem } from "@rollcall/cluster";
 import { MANAGEMENT_PORT, managementServer } from "@rollcall/management";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { TOKEN, WITH_TOKEN } from "./support/ask.js";
 
 async function startNode(): Promise<ClusterSystem> {
@@ -27,11 +27,36 @@ describe("managementServer", () => {
   it("closes while clients receive events, and answers the request that let the node leave", async () => {
     const system = await startNode();
     await using server = await managementServer(system, { port: 0, token: TOKEN });
-    const events = await fetch(`${server.url}/events`);
+    const events = await fetch(`${server.url}/events`, { headers: WITH_TOKEN });
     const left = await fetch(`${server.url}/leave`, { method: "POST", headers: WITH_TOKEN });
     expect([left.status, await left.json()]).toEqual([202, { node: String(system.cluster.self) }]);
     expect(await events.text()).toMatch(/event: terminated\ndata: .*"reason":"left"\}\n\n$/);
     await system.terminated;
+  });
+
+  it.each([
+    ["the option token", { token: TOKEN }, {}],
+    ["the option readToken", { readToken: TOKEN }, {}],
+    ["a function that returns the token", { token: () => TOKEN }, {}],
+    ["ROLLCALL_TOKEN", {}, { ROLLCALL_TOKEN: TOKEN }],
+    ["ROLLCALL_READ_TOKEN", {}, { ROLLCALL_READ_TOKEN: TOKEN }],
+  ])("with %s, requires the token on this machine too, but not of probes", async (_, options, env) => {
+    for (const [name, value] of Object.entries<string>(env)) vi.stubEnv(name, value);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await using server = await managementServer(await startNode(), { port: 0, ...options });
+    const statusOf = async (path: string, headers = {}) => (await fetch(server.url + path, { headers })).status;
+    for (const path of ["/explain", "/members", "/metrics", "/targets"])
+      expect([path, await statusOf(path), await statusOf(path, WITH_TOKEN)]).toEqual([path, 401, 200]);
+    expect([await statusOf("/live"), await statusOf("/ready")]).toEqual([200, 200]);
+    expect(await (await fetch(`${server.url}/metrics`)).text()).toMatch(/Bearer.*own machine.*ROLLCALL_READ_TOKEN/);
+  });
+
+  it.each([
+    ["without any token", {}],
+    ["with requireToken: false", { token: TOKEN, requireToken: false }],
+  ])("%s, gives its reports to programs on this machine", async (_, options) => {
+    await using server = await managementServer(await startNode(), { port: 0, ...options });
+    expect((await fetch(`${server.url}/members`)).status).toBe(200);
   });
 
   it("says what to do if its port is in use", async () => {

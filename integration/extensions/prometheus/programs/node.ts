@@ -68,7 +68,7 @@ const system = await ClusterSystem.start("shop", (settings) => {
   settings.downing = noDowning();
   settings.lease = inMemoryLease();
 });
-const server = await managementServer(system, { port: managementPort, token, requireToken: true });
+const server = await managementServer(system, { port: managementPort, token });
 const clerks = receptionKey<Clerk>("clerks");
 system.receptionist.register(clerks, system.spawn(Clerk));
 const auctions = entities(system).host("auction", Auction);

@@ -1,13 +1,16 @@
 import { NO_TOKEN_IS_SET } from "../challenge.js";
 import type { ManagementRequest } from "../http/exchange.js";
 import { ManagementError } from "../management-error.js";
-import { hasToken, TOKEN_HEADER, TOKEN_VARIABLE, type Token, tokenOf } from "./token.js";
+import { hasToken, READ_TOKEN_VARIABLE, TOKEN_HEADER, TOKEN_VARIABLE, type Token, tokenOf } from "./token.js";
 
 /** Also as an IPv6 address, which is what a server that listens on `::` sees. */
 const LOOPBACK_ADDRESS = /^(::1|(::ffff:)?127(\.\d{1,3}){3})$/i;
 const LOOPBACK_HOST = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d{1,5})?$/i;
 
-/** Who may use a route: all clients; those on this machine, or with either token; or, for the others, only those with the full token. */
+/**
+ * Who may use a route. `all` needs no token. `read` needs either token, unless `requireToken` is false and the client is
+ * on this machine. The others need the full token.
+ */
 export type Access = "all" | "read" | "values" | "change";
 
 export interface AccessRules {
@@ -34,13 +37,18 @@ export async function requireAccess(access: Access, request: ManagementRequest, 
     const message = `This token only reads reports. Send that of the option token, or of ${TOKEN_VARIABLE}.`;
     throw new ManagementError("READ_ONLY", message);
   }
+  const which =
+    access === "read"
+      ? `the node's ${READ_TOKEN_VARIABLE} or ${TOKEN_VARIABLE}, or of its option readToken or token`
+      : `the node's ${TOKEN_VARIABLE}, or of its option token`;
   if (given !== undefined) {
-    const message = `This node does not accept the token. Send that of its option token, or of its ${TOKEN_VARIABLE}.`;
+    const message = `This node does not accept the token. Send the value of ${which}.`;
     const challenge = 'Bearer realm="rollcall", error="invalid_token"';
     throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": challenge });
   }
   const what = access === "change" ? "This request changes the cluster, so it needs" : "This request needs";
-  const message = `${what} the header "Authorization: Bearer <token>" or "X-Rollcall-Token: <token>". The token is that of the option token, or of ${TOKEN_VARIABLE}.`;
+  const where = rules.requireToken ? ", also on the node's own machine" : "";
+  const message = `${what} the header "Authorization: Bearer <token>" or "X-Rollcall-Token: <token>"${where}. The token is the value of ${which}.`;
   throw new ManagementError("UNAUTHORIZED", message, { "www-authenticate": 'Bearer realm="rollcall"' });
 }
 
@@ -59,7 +67,7 @@ export function mayHaveProxyLogin({ headers }: ManagementRequest): boolean {
 /** Whether a request comes from a program on this machine, neither through a proxy nor from the page of another site. */
 function isLocal({ address, headers, hosts, isOldHttp }: ManagementRequest): boolean {
   if (!isLoopbackAddress(address) || hosts.length === 0 || !hosts.every(isLoopbackHost)) return false;
-  // nginx sends HTTP/1.0 to the server behind it by default, with no header that names the client.
+  // nginx before 1.29.7 sends HTTP/1.0 to the server behind it by default, with no header that names the client.
   if (isOldHttp || Object.keys(headers).some((name) => FORWARDING.test(name))) return false;
   // Browsers say whether the page of another site or port has caused the request.
   return ["same-origin", "none", undefined].includes(headers["sec-fetch-site"]);

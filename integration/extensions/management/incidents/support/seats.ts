@@ -13,6 +13,7 @@ import { comparable } from "./operator.ts";
 const PROGRAM = fileURLToPath(new URL("../programs/seats.ts", import.meta.url));
 const COMMAND = join(REPOSITORY, "packages/cli/dist/bin.js");
 export const TOKEN = "the-token-of-the-seats-test";
+export const READ_TOKEN = "the-read-token-of-the-seats-test";
 
 /** Three nodes of the seat-booking service, and the shell of their operator. */
 export class Seats {
@@ -31,7 +32,8 @@ export class Seats {
   async deploy(release: Omit<Setup, "url"> = {}): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill("SIGTERM")));
     const setup: Setup = { url: this.#database, ...release };
-    const options = { setup, serves: true, env: { ROLLCALL_TOKEN: TOKEN }, onEnd: this.#onEnd };
+    const env = { ROLLCALL_TOKEN: TOKEN, ROLLCALL_READ_TOKEN: READ_TOKEN };
+    const options = { setup, serves: true, env, onEnd: this.#onEnd };
     this.nodes = [1, 2, 3].map(() => new NodeProcess(PROGRAM, options));
     const [first] = await Promise.all(this.nodes.map((node) => node.firstEvent("ready")));
     this.url = `${first?.management}`;

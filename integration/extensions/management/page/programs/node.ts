@@ -50,7 +50,7 @@ const system = await ClusterSystem.start("shop", (settings) => {
   settings.downing = timeoutDowning({ afterMs: 120_000 });
 });
 const management = await managementServer(system);
-await managementServer(system, { port: PROTECTED_PORT, token: TOKEN, requireToken: true });
+await managementServer(system, { port: PROTECTED_PORT, token: TOKEN });
 process.once("SIGTERM", () => void system.shutdown());
 console.log(management.url);
 
