@@ -55,7 +55,7 @@ spec:
                 secretKeyRef:
                   name: orders
                   key: secret
-            # What clients of the management have to send, such as Prometheus and the command rollcall.
+            # What clients of the management have to send, such as Prometheus and the command rollcall. Probes need no token.
             - name: ROLLCALL_TOKEN
               valueFrom:
                 secretKeyRef:
