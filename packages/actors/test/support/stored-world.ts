@@ -77,7 +77,7 @@ export interface StoredNode {
 }
 
 /** All shards on the node that started last, so that each join moves all of them. */
-const ON_NEWEST: Placement = { name: "newest", choose: (_, nodes) => nodes.at(-1) as (typeof nodes)[0] };
+export const ON_NEWEST: Placement = { name: "newest", choose: (_, nodes) => nodes.at(-1) as (typeof nodes)[0] };
 
 type BoxSpec = Omit<EntitySpec<typeof Box>, "actor">;
 

@@ -2,7 +2,7 @@ import type { Timer } from "@rollcall/core";
 import { queueMicrotask } from "@rollcall/core/internal";
 import type { UniqueNode } from "@rollcall/membership/internal";
 import type { TerminationReason } from "../definition/distributed-actor.js";
-import type { ActorId, CallOptions, Calls } from "../definition/reference.js";
+import type { ActorId, CallOptions, Calls, Keeper } from "../definition/reference.js";
 import { type ActorError, notBegun } from "../errors/actor-error.js";
 import type { CallContext } from "../interception/call-context.js";
 import { type CallTally, tallied } from "../interception/call-tally.js";
@@ -75,10 +75,11 @@ export class Peers implements Calls {
     options: CallOptions | undefined,
     context: CallContext | undefined,
     tally?: CallTally,
+    keeper?: Keeper,
   ): Promise<unknown> {
     const isDown = this.#context.guard().isDown;
     const channel = isDown ? undefined : this.to(to.node);
-    if (channel !== undefined) return channel.call(to, method, args, options, context, tally);
+    if (channel !== undefined) return channel.call(to, method, args, options, context, tally, keeper);
     const refusal =
       (isDown ? selfDown : this.#stopped) ?? (this.#context.hasLeft(to.node.id) ? nodeLeft : nodeDownBefore);
     const error = this.#context.totals.refused(notBegun(refusal({ to, method })));

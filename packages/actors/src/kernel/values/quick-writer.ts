@@ -147,6 +147,11 @@ export class QuickWriter {
   }
 }
 
+/** Where the value that was encoded last is, until the next one is encoded. */
+export function lastEncoded(size: number): { bytes: Buffer; start: number; end: number } {
+  return { bytes, start: 0, end: size };
+}
+
 /** Writes the value that was encoded last as a block. */
 export function writeEncoded(writer: ByteWriter, size: number): void {
   writer.reserve(8 + size);

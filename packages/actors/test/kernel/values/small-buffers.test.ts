@@ -29,7 +29,7 @@ function usedReader(): BatchReader {
 it.each<[string, () => unknown]>([
   ["the argument of a local call", () => copyValue(context, bytes, { maxDepth: 10, maxMessageBytes: 1_000 })],
   ["the argument of a remote call", () => unpackValue(context, packValue(context, bytes), 10)],
-  ["a result that waits for its commit", () => snapshot(bytes)],
+  ["a result that waits for its commit", () => snapshot(bytes, undefined)],
   ["a stored buffer", () => fromStored(context, toStored(context, bytes, 10, 1_000))],
   ["an encoded state or message that waits", () => packValue(context, { name: "Ada" })],
   ["a piece of the index of receipts", () => parseRun("AAAAAAAA")],

@@ -1,6 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
-import { DistributedActor, withOptions } from "@rollcall/cluster/actors";
+import { DistributedActor, followList, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities, workers } from "@rollcall/entities";
 import { topic } from "@rollcall/topics";
@@ -132,6 +132,51 @@ it.each(["each other's", "their own"])("methods that write while they read %s qu
   expect(await world.outcome(Promise.all(copies))).toEqual([1_000, 1_000]);
 });
 
+describe("a method that has written does not wait for ever", () => {
+  class Shop extends DistributedActor.with("compare", "order", "log", { queries: ["prices", "events"] }) {
+    async compare(other: string, pauseMs: number): Promise<number[]> {
+      this.context.storage.set("comparedWith", other);
+      await sleep(this.context.clock, pauseMs);
+      return await Array.fromAsync(this.context.entity(Shop, other).prices());
+    }
+
+    async order(other: string): Promise<unknown> {
+      this.context.storage.send(this.context.entity(Shop, other)).log("ordered");
+      for await (const [, event] of this.context.entity(Shop, other).events()) return event;
+      return undefined;
+    }
+
+    log(event: string): void {
+      this.context.storage.list("events").append(event);
+    }
+
+    async *prices(): AsyncGenerator<number> {
+      yield 1;
+    }
+
+    async *events(): AsyncGenerator<readonly [number, string]> {
+      yield* followList(this.context.storage.list<string>("events"));
+    }
+  }
+  async function shops() {
+    const world = new StoredWorld();
+    const system = await world.start();
+    const type = entities(system).host("shop", { actor: Shop, store: world.storeOf(system) });
+    return Object.assign(world, { a: type.get("a"), b: type.get("b") });
+  }
+
+  it.for([0, 100])("for the stream of a method that reads its own stream %i ms later", async (laterMs) => {
+    await using world = await shops();
+    const calls = [world.a.compare("b", 100), world.b.compare("a", 100 + laterMs)];
+    expect(await world.outcome(Promise.all(calls))).toEqual([[1], [1]]);
+  });
+
+  it("for a stream that reports its own send", async () => {
+    await using world = await shops();
+    expect(await world.outcome(world.a.order("b"))).toBe("ordered");
+  });
+});
+
 describe("reading a query stream", () => {
   class Feed extends DistributedActor.with({ queries: ["rates"] }) {
     async *rates(): AsyncGenerator<number> {
@@ -147,6 +192,26 @@ describe("reading a query stream", () => {
     };
     return Object.assign(world, { box: boxes.get("ada"), readAll });
   }
+
+  it.for<[string, Script, stored: object | undefined]>([
+    ["leaves a method atomic that has set a value", () => {}, undefined],
+    ["commits a method early that has changed a list", (storage) => storage.list("lines").append(1), { cents: 1 }],
+    [
+      "commits a method early that has set an alarm",
+      (storage, context) => storage.setAlarm("a", context.now() + 60_000),
+      { cents: 1 },
+    ],
+  ])("%s", async ([, write, stored]) => {
+    await using world = await wallet();
+    await world.run(world.box, async (storage, context) => {
+      storage.set("cents", 1);
+      write(storage, context);
+      await world.readAll();
+      throw new Error("declined");
+    });
+    await world.clock.advance(1_000);
+    expect(world.stored("ada")).toEqual(stored);
+  });
 
   it("in a timer leaves a running method atomic", async () => {
     await using world = await wallet();
