@@ -1,6 +1,12 @@
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, vi } from "vitest";
-import { defineStore, type StoreDefinition } from "../src/store/index.js";
+import {
+  defineStore,
+  type Store,
+  type StoreDefinition,
+  type StoreRequest,
+  type StoreSnapshot,
+} from "../src/store/index.js";
 
 const ID = { collection: "shop/cart", key: "a" };
 const WRITE = { ...ID, version: 1, alarms: [], shard: 0 };
@@ -67,5 +73,59 @@ describe("a store of defineStore", () => {
     await Promise.all([store[Symbol.asyncDispose](), store[Symbol.asyncDispose](), ended]);
     await expect(store.claim([ID])).rejects.toMatchObject({ code: "DISPOSED" });
     expect([dispose.mock.calls.length, clock.pending]).toEqual([1, 0]);
+  });
+});
+
+describe("a snapshot of defineStore", () => {
+  const QUERY = { collection: ID.collection, from: "", limit: 1 };
+  const snapshotWith = (methods: object = {}) => ({
+    keys: () => ["a"],
+    read: never,
+    collections: never,
+    [Symbol.asyncDispose]: vi.fn(),
+    ...methods,
+  });
+  const open = (store: Store, request?: StoreRequest) => store.snapshot?.(request) as Promise<StoreSnapshot>;
+
+  it("has a timeout for its opening, and is disposed if it opens later", async () => {
+    const [late, opened] = [Promise.withResolvers(), snapshotWith()];
+    const { clock, store } = storeWith({ snapshot: () => late.promise });
+    await expect(clock.settle(open(store))).rejects.toMatchObject({ code: "TIMED_OUT" });
+    late.resolve(opened);
+    await clock.advance(0);
+    expect(opened[Symbol.asyncDispose]).toHaveBeenCalledOnce();
+  });
+
+  it("stops opening when its signal aborts", async () => {
+    const controller = new AbortController();
+    const opening = open(storeWith({ snapshot: never }).store, controller);
+    controller.abort("enough");
+    await expect(opening).rejects.toBe("enough");
+  });
+
+  it("times out, and gets no request after that", async () => {
+    const { clock, store } = storeWith({ snapshot: () => snapshotWith() });
+    await using snapshot = await open(store);
+    expect(await snapshot.keys(QUERY)).toEqual(["a"]);
+    await expect(clock.settle(snapshot.read([ID]))).rejects.toMatchObject({ code: "TIMED_OUT" });
+    await expect(snapshot.keys(QUERY)).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  });
+
+  it("is disposed once, at the latest with its store", async () => {
+    const opened = snapshotWith();
+    const { store } = storeWith({ snapshot: () => opened });
+    const snapshot = await open(store);
+    await store[Symbol.asyncDispose]();
+    expect(opened[Symbol.asyncDispose]).toHaveBeenCalledOnce();
+    await snapshot[Symbol.asyncDispose]();
+    expect(opened[Symbol.asyncDispose]).toHaveBeenCalledOnce();
+  });
+
+  it.each([[null], [snapshotWith({ read: undefined })]])("is refused if it lacks a method", async (opened) => {
+    await expect(open(storeWith({ snapshot: () => opened }).store)).rejects.toMatchObject({ code: "INVALID_RESPONSE" });
+  });
+
+  it("is not copied into a wrapper, whose read it would go past", () => {
+    expect({ ...storeWith({ snapshot: never }).store }.snapshot).toBeUndefined();
   });
 });
