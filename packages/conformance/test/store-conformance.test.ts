@@ -6,12 +6,20 @@ import { brokenOperations } from "./broken/store-operations.js";
 import { brokenPeeks } from "./broken/store-peeks.js";
 import { brokenRecords } from "./broken/store-records.js";
 import { brokenRequests } from "./broken/store-requests.js";
+import { brokenSnapshots } from "./broken/store-snapshots.js";
 import { runStoreSuite } from "./support/collecting-runner.js";
 import { MapStore, mapHarness } from "./support/map-store.js";
 import { inVirtualTime } from "./support/virtual-time.js";
 
 const HANDLES = "a disposed store leaves no handles open";
-const broken = [...brokenRecords, ...brokenRequests, ...brokenPeeks, ...brokenOperations, ...brokenGuards];
+const broken = [
+  ...brokenRecords,
+  ...brokenRequests,
+  ...brokenPeeks,
+  ...brokenOperations,
+  ...brokenGuards,
+  ...brokenSnapshots,
+];
 const names = STORE_CONFORMANCE_GROUPS.flatMap(({ cases }) => cases.map(({ name }) => name));
 
 describe("the suite for stores", () => {
@@ -52,10 +60,21 @@ describe("the suite for stores", () => {
     expect(printed).toEqual(results.map(() => expect.stringContaining("(peek: the store has no peek())")));
   });
 
+  it("skips the cases of snapshots on a server that has none, and prints why", async () => {
+    class Standalone extends MapStore {
+      override snapshot = async () => undefined;
+    }
+    const run = () => runStoreSuite(mapHarness(Standalone), (name) => name.startsWith("snapshot"));
+    const { failed, printed, results } = await inVirtualTime(run);
+    expect([failed, results.length > 0]).toEqual([[], true]);
+    expect(printed).toEqual(results.map(() => expect.stringContaining("(snapshot: the server has no snapshots)")));
+  });
+
   it("demands none of the later capabilities from a harness and a store without them", async () => {
     class Earlier extends MapStore {
       override read = undefined as never;
       override collections = undefined as never;
+      override snapshot = undefined as never;
     }
     const harness = mapHarness(Earlier);
     const open = async () => {

@@ -8,6 +8,7 @@ import { due, keys } from "./cases/listings.js";
 import { loads } from "./cases/loads.js";
 import { operations } from "./cases/operations.js";
 import { peek } from "./cases/peek.js";
+import { snapshots } from "./cases/snapshots.js";
 import { versions } from "./cases/versions.js";
 import { StoreContext, type StoreGroup } from "./context/context.js";
 import { checkStoreHarness, type StoreCapability, type StoreHarness } from "./context/harness.js";
@@ -21,6 +22,7 @@ export const STORE_CONFORMANCE_GROUPS: readonly StoreGroup[] = Object.freeze([
   keys,
   peek,
   loads,
+  snapshots,
   races,
   guards,
   durability,

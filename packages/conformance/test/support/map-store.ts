@@ -7,6 +7,7 @@ import type {
   RecordWrite,
   Store,
   StoredRecord,
+  StoreSnapshot,
   WriteResult,
 } from "@rollcall/core/store";
 import type { StoreHarness } from "../../src/index.js";
@@ -112,6 +113,11 @@ export class MapStore implements Store {
   async peek(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
     await this.travel();
     return ids.map((id) => this.stateOf(id));
+  }
+
+  async snapshot(): Promise<StoreSnapshot | undefined> {
+    await this.travel();
+    return new MapStore(structuredClone(this.rows));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {}

@@ -41,6 +41,7 @@ export class StoreContext {
   /** Why a case cannot run, for the capabilities that a harness need not declare. Undefined if it can. */
   async lack(need: StoreCapability): Promise<string | undefined> {
     if (need === "door" || need === "restart" || need === "handles") return undefined;
+    if (need === "snapshot") return await this.#lackOfSnapshots();
     if (need === "peek" || need === "read" || need === "collections") {
       return typeof (await this.create())[need] === "function" ? undefined : `the store has no ${need}()`;
     }
@@ -73,6 +74,15 @@ export class StoreContext {
       await door?.[Symbol.asyncDispose]?.();
     }
     await this.backend.dispose?.();
+  }
+
+  async #lackOfSnapshots(): Promise<string | undefined> {
+    const store = await this.create();
+    if (typeof store.snapshot !== "function") return "the store has no snapshot()";
+    // A snapshot need not create the tables.
+    await keysOf(store);
+    await using snapshot = await within(store.snapshot(), this.timing.settleMs, "snapshot did not resolve");
+    return snapshot === undefined ? "the server has no snapshots" : undefined;
   }
 
   async #create(): Promise<TestedStore> {
