@@ -136,6 +136,22 @@ describe.skipIf(!mongodb)("on a replica set, with weak concerns in the URL", () 
     await expect(ofNode.read?.([ID], { logger })).rejects.toThrow();
   });
 
+  // 'Read Concern "snapshot"': all reads of a snapshot session have the time of the first one.
+  it("a snapshot keeps its moment through a pause in which an idle client would be closed", async () => {
+    await using store = mongodbStore({ url: set.url("paused"), timeoutMs: 30_000 });
+    await store.commit([await prepare(store, "earlier")]);
+    await using snapshot = await store.snapshot?.();
+    await store.commit([await prepare(store, "later")]);
+    // The client of this store becomes idle later, so its end shows that the pause is long enough.
+    await using idle = mongodbStore({ url: set.url("paused", "&appName=idle"), timeoutMs: 30_000 });
+    await idle.read?.([ID]);
+    const primary = await set.primary();
+    const connections = async () => (await primary.admin({ currentOp: 1, $all: true, appName: "idle" })).inprog;
+    expect(await connections()).not.toEqual([]);
+    await expect.poll(connections, { timeout: 30_000, interval: 250 }).toEqual([]);
+    expect(await snapshot?.read([ID])).toMatchObject([{ state: "earlier" }]);
+  });
+
   // The specification "Server Selection": if no member matches the read preference, the selection times out.
   it("a read preference that no member matches is ignored", async () => {
     const preference = "&readPreference=secondary&readPreferenceTags=dc:none&maxStalenessSeconds=90";

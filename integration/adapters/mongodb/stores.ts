@@ -13,6 +13,7 @@ export function storeWithClient(url: string, collectionPrefix: string): Store & 
   const store = mongodbStore({ client, collectionPrefix, timeoutMs: 15_000 });
   return {
     ...store,
+    ...(store.snapshot && { snapshot: store.snapshot }),
     async [Symbol.asyncDispose]() {
       await store[Symbol.asyncDispose]();
       await client.close();

@@ -323,6 +323,20 @@ for (const program of [mariadb, mysql]) {
       expect(await exportOf(url)).toContain("expire");
     });
 
+    it("the start of a snapshot has a timeout that names the server, and ends when its signal aborts", async () => {
+      await using door = await faultProxy({ port: server.port });
+      const { store, tablePrefix } = open({ url: server.url(undefined, door.port) });
+      await using hasty = mysqlStore({ url: server.url(undefined, door.port), tablePrefix, timeoutMs: 1_000 });
+      await prepare(store, "a");
+      door.stall();
+      const controller = new AbortController();
+      const aborted = store.snapshot?.(controller).catch((reason) => reason);
+      const message = expect.stringContaining(`:${door.port}`);
+      await expect(hasty.snapshot?.()).rejects.toMatchObject({ code: "TIMED_OUT", message });
+      controller.abort("enough");
+      expect(await aborted).toBe("enough");
+    });
+
     // "Server System Variables", wait_timeout: it also ends a session that is in a transaction.
     it("a node that falls silent in a transaction does not keep its rows locked", async () => {
       await using door = await faultProxy({ port: server.port });

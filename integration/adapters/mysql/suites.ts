@@ -111,6 +111,7 @@ export async function storeSuite(program: Mysql | undefined, through: "url" | "p
     const store = mysqlStore({ pool: pool.promise(), tablePrefix, timeoutMs: TIMEOUT_MS });
     return {
       ...store,
+      ...(store.snapshot && { snapshot: store.snapshot }),
       async [Symbol.asyncDispose]() {
         await store[Symbol.asyncDispose]();
         pool.end(() => {});

@@ -114,6 +114,16 @@ describe.skipIf(!postgres)("PostgreSQL", async () => {
         if (name.includes("standby")) expect(await exportOf(url)).toContain("expire");
       });
 
+      it("keeps a snapshot at its moment, or has none in statement mode", async () => {
+        const store = storeWith({ url });
+        const ids = [{ collection: "shop/snapshot", key: "a" }];
+        await store.commit(await writesTo(store, ids, { state: "earlier" }));
+        await using snapshot = await store.snapshot?.();
+        await store.commit(await writesTo(store, ids, { state: "later" }));
+        const states = (await snapshot?.read(ids))?.map((record) => record?.state);
+        expect(states).toEqual(name.includes("statement") ? undefined : ["earlier"]);
+      });
+
       it("fails only the actor whose state a constraint rejects", () =>
         expectOneActorToFail(postgresBackend({ url }), (word) =>
           admin.query(`ALTER TABLE rollcall_states ADD CHECK (state NOT LIKE '%${word}%')`),

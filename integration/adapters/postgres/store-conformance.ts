@@ -24,6 +24,7 @@ const withPool: Connect = (connectionString, tablePrefix) => {
   const store = postgresStore({ pool, tablePrefix, timeoutMs: TIMEOUT_MS });
   return {
     ...store,
+    ...(store.snapshot && { snapshot: store.snapshot }),
     async [Symbol.asyncDispose]() {
       await store[Symbol.asyncDispose]();
       if (!pool.ending) await pool.end();

@@ -307,10 +307,21 @@ describe.skipIf(!postgres)("the connections and locks of postgresStore", async (
     await replica.kill();
     await replica.start();
     expect(await exportOf(replica.url())).toContain("expire");
+    await using snapshot = await storeWith({ url: replica.url() }).snapshot?.();
+    expect(await snapshot?.read([cart(1)])).toMatchObject([{ alarms: [{ name: "expire" }] }]);
     expect(await outcome(storeWith({ url: replica.url() }).read?.([cart(1)]))).toMatch(/name the primary/);
     expect(await outcome(storeWith({ url: replica.url() }).peek?.([cart(1)]))).toMatch(
       /^UNAVAILABLE.*name the primary/,
     );
+  });
+
+  it("name the reason for which the server has ended an idle snapshot", async () => {
+    const options = encodeURIComponent("-c idle_in_transaction_session_timeout=1s");
+    await using snapshot = await storeWith({ url: `${url}?options=${options}` }).snapshot?.();
+    const open = () => sessions("state = 'idle in transaction'");
+    expect(await open()).toBe(1);
+    await expect.poll(open, { timeout: 15_000 }).toBe(0);
+    expect(await outcome(snapshot?.collections())).toMatch(/^TIMED_OUT.*idle-in-transaction timeout/);
   });
 
   it("name a read-only server as the reason for a failed claim", async () => {

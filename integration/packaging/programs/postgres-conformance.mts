@@ -28,7 +28,10 @@ for (const name of ["url", "pool"]) {
               await store[Symbol.asyncDispose]();
               if (!pool.ending) await pool.end();
             };
-            return { door, store: { ...store, [Symbol.asyncDispose]: dispose } };
+            return {
+              door,
+              store: { ...store, ...(store.snapshot && { snapshot: store.snapshot }), [Symbol.asyncDispose]: dispose },
+            };
           },
         };
       },

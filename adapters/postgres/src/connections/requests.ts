@@ -11,6 +11,8 @@ import { literal } from "../server/table.js";
 export interface Request {
   /** A `BEGIN` with options. On the single client of an application, a request joins a transaction that is open. */
   readonly begin?: string | undefined;
+  /** Whether the user of the connection has begun a transaction, which the request joins and leaves open. */
+  readonly joins?: boolean;
   /** From {@link carrierOf}. */
   readonly carrier: string;
   /** The name under which the connection keeps `carrier`. */

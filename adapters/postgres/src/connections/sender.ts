@@ -21,7 +21,7 @@ type QueryClass = new (config: QueryConfig, callback: (error: unknown, results: 
 type Queryable = Pick<Client, "query">;
 
 /** PgBouncer has no code for it. */
-const STATEMENT_MODE = /not allowed in statement pooling mode|long transactions not allowed/i;
+export const STATEMENT_MODE = /not allowed in statement pooling mode|long transactions not allowed/i;
 /** Fails outside a transaction block. So if `BEGIN` has failed, the text does not run without its settings. */
 const GUARD = "SAVEPOINT rollcall; RELEASE rollcall; ";
 
@@ -68,8 +68,10 @@ export class Sender {
     const connection: Connection | undefined = Reflect.get(client, "connection");
     if (!Query || !connection?.parse) {
       // `pg-native` has no access to the protocol.
+      const carry = () => plain(request.carrier, request.values.map(String));
+      if (request.joins) return carry().then(() => plain(textOf(request, undefined)));
       return plain(commandOnPrimary(request.begin ?? "BEGIN"))
-        .then(() => plain(request.carrier, request.values.map(String)))
+        .then(carry)
         .then(() => plain(`${request.text}; COMMIT`));
     }
     const submit = () => this.#submit(client, Query, request, timeoutMs);
@@ -115,7 +117,7 @@ export class Sender {
 
   #write(connection: Connection, request: Request, waits: boolean): Exchange {
     const responses = Responses.of(connection);
-    const joins = this.#isShared && responses.status !== "I";
+    const joins = request.joins || (this.#isShared && responses.status !== "I");
     const begin = joins ? undefined : (request.begin ?? "BEGIN");
     const guard = joins || request.isPrepared ? "" : GUARD;
     const text = guard + textOf(request, begin);

@@ -1,0 +1,81 @@
+import { systemClock } from "@rollcall/core";
+import { scheduleTimeout } from "@rollcall/core/adapter";
+import { coded } from "../server/coded.js";
+import { toMysqlError } from "../server/failures.js";
+import type { Pool } from "../server/pool.js";
+import type { Requester } from "../server/requests.js";
+import { Session } from "../server/session.js";
+import type { Connection } from "../server/sources.js";
+
+/**
+ * One transaction whose statements all read the same moment, for `Store.snapshot`. Unlike other requests, none of its
+ * requests is repeated, because another connection would see another moment.
+ */
+export class LongRead {
+  readonly #pool: Pool;
+  readonly #part: Requester;
+  #connection: Connection | undefined;
+  #session: Session | undefined;
+
+  constructor(pool: Pool, part: Requester) {
+    this.#pool = pool;
+    this.#part = part;
+  }
+
+  /** Takes a connection, and fixes the moment. */
+  begin(parent: AbortSignal): Promise<void> {
+    return this.#limited(parent, async (signal) => {
+      const pool = this.#pool;
+      this.#connection = await pool.take(signal, false);
+      const session = new Session(this.#connection, pool.source.isBorrowed);
+      this.#session = session;
+      const setUp = async () => {
+        await session.begin(pool.place);
+        await session.beginSnapshot();
+        // The first read fixes the moment, also for the table of alarms.
+        await session.rows(`SELECT 1 FROM ${this.#part.tables.names[1]} LIMIT 1`);
+      };
+      await untilAborted(signal, setUp);
+    });
+  }
+
+  run<Result>(parent: AbortSignal, work: (session: Session) => Promise<Result>): Promise<Result> {
+    return this.#limited(parent, (signal) => untilAborted(signal, () => work(this.#session as Session)));
+  }
+
+  /** Closes the connection, which ends the transaction in any state. @param silentSince as for {@link Pool.discard} */
+  end(silentSince?: number): void {
+    if (this.#connection) this.#pool.discard(this.#connection, silentSince);
+    this.#connection = undefined;
+  }
+
+  /** Gives `act` the timeout of a request. A failure ends the transaction. */
+  async #limited<Result>(parent: AbortSignal, act: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
+    const { clock = systemClock, timeoutMs } = this.#part;
+    const late = new AbortController();
+    const signal = AbortSignal.any([parent, late.signal]);
+    const timeOut = () => late.abort(coded("TIMEOUT", `No response within ${Math.round(timeoutMs)} ms`));
+    const timer = scheduleTimeout(clock, timeoutMs, timeOut);
+    const startedAt = performance.now();
+    try {
+      return await act(signal);
+    } catch (error) {
+      this.end(signal.aborted ? startedAt : undefined);
+      throw parent.aborted ? parent.reason : toMysqlError(error, this.#part, this.#pool.source.address);
+    } finally {
+      timer.cancel();
+    }
+  }
+}
+
+/** The driver takes no signal, and does not fail the statements of a connection that the adapter closes. */
+function untilAborted<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const abort = () => reject(signal.reason);
+    signal.addEventListener("abort", abort);
+    void work()
+      .then(resolve, reject)
+      .finally(() => signal.removeEventListener("abort", abort));
+  });
+}
