@@ -61,6 +61,13 @@ it("an export that was killed or interrupted leaves the earlier file, and the ne
   expect(readdirSync(cwd).filter((name) => name.startsWith("in."))).toEqual(["in.jsonl"]);
 });
 
+it("Ctrl-C ends an export that waits for its snapshot", async () => {
+  const module = join(import.meta.dirname, "programs/stalling-snapshot.ts");
+  const program = startProgram(PROGRAM, { args: ["store", "export", module, "--system", "shop"], cwd });
+  await program.line((line) => line === "stalled");
+  expect(await program.kill("SIGINT")).toMatchObject({ code: 130 });
+});
+
 it("Ctrl-C ends an import that waits for its input, and leaves no copy of it", async () => {
   const args = [PROGRAM, "store", "import", "shop.db", "--create"];
   const child = spawn(process.execPath, args, { cwd, env: { TMPDIR: cwd }, stdio: ["pipe", "ignore", "ignore"] });

@@ -93,8 +93,8 @@ function storeCommand(
 export const STORE_COMMANDS: Readonly<Record<StoreName, Command>> = {
   export: storeCommand(
     "export",
-    `Exports entities, singletons and jobs with their alarms and lists. Nodes may run meanwhile; each record is then
-consistent, but two records can be from different moments, so a restore can double or lose sends.
+    `Exports entities, singletons and jobs with their alarms and lists. It reads one snapshot, so nodes may run meanwhile.
+If the store has no snapshots, it fails when it meets sends while nodes run.
 --file replaces an earlier export only when the new one is complete.`,
     async (values) => (await import("./run-export.js")).prepareExport(values),
   ),

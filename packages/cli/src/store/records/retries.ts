@@ -17,6 +17,11 @@ export class Retries {
     this.#options = options;
   }
 
+  /** Tells that the store has responded, although the request that {@link run} waits for has not ended. */
+  noteResponse(): void {
+    this.#hasWorked = true;
+  }
+
   /** @param request gets the number of its earlier attempts */
   async run<Result>(request: (failures: number) => Result | Promise<Result>): Promise<Result> {
     const { say, signal, waitMs } = this.#options;
