@@ -149,6 +149,20 @@ describe.skipIf(!postgres)("what the application has left on a connection of its
     expect(acquired).toBe("fine");
   });
 
+  it("does not starve a lease between transactions that follow each other at once", async () => {
+    const client = await clientOf(url);
+    const lease = leaseWith({ pool: client });
+    await lease.check?.();
+    let isBusy = true;
+    const transactions = (async () => {
+      while (isBusy) for (const text of ["BEGIN", "SELECT pg_sleep(0.005)", "ROLLBACK"]) await client.query(text);
+    })();
+    const acquired = await outcome(lease.acquire("between", { owner: "first" }));
+    isBusy = false;
+    await transactions;
+    expect(acquired).toBe("fine");
+  });
+
   it("loses only one connection to the backends of several nodes", async () => {
     const pool = poolWith({ connectionString: url, max: 4 });
     await using nodes = new AsyncDisposableStack();
