@@ -17,6 +17,7 @@ export default {
     "@aws-sdk/.+",
     "@nestjs/platform-socket.io",
     "@nestjs/websockets",
+    "class-transformer",
     ...namesIn(".", "dependencies"),
     ...namesIn("docs", "devDependencies"),
     ...namesIn("integration", "devDependencies"),
