@@ -168,6 +168,33 @@ describe("a call sends the arguments that it had when it was made", () => {
   });
 });
 
+it.for(["its own", "another"])(
+  "a query of %s node that runs again does not see its changes to the arguments",
+  async (place) => {
+    await using world = worldWith();
+    class Sums extends DistributedActor.with("close", { queries: ["sum"] }) {
+      close(): void {
+        void this.context.stop();
+      }
+
+      async sum(numbers: number[]): Promise<number> {
+        let sum = 0;
+        while (numbers.length > 0) sum += (numbers.pop() ?? 0) + (await sleep(world.clock, 100).then(() => 0));
+        return sum;
+      }
+    }
+    const [first, second] = [await world.start(), await world.start()];
+    await world.join([second], first);
+    const own = entities(first).host("sums", { actor: Sums, store: world.storeOf(first) });
+    const sums = (place === "another" ? entities(second).proxy("sums", Sums) : own).get("a");
+    await world.outcome(sums.sum([]));
+    const sum = sums.sum([1, 2, 3, 4]);
+    await world.clock.advance(150);
+    await world.outcome(sums.close());
+    expect(await world.outcome(sum)).toBe(10);
+  },
+);
+
 it("an argument whose getter throws rejects its call to an entity of another node", async () => {
   await using world = worldWith();
   const { boxes } = await world.add();

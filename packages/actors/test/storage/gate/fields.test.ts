@@ -203,6 +203,35 @@ it("the refused calls of others do not take the last attempt of a task", async (
   expect(world.stored("ada")).toEqual({ isDone: true });
 });
 
+it.for([0, 15_000])("a task whose own call is refused after %i ms has no more attempts than others", async (workMs) => {
+  await using world = new StoredWorld();
+  const events: string[] = [];
+  class Export extends DistributedActor.with("begin", "rename") {
+    begin(): void {
+      startTask(this.context.storage, "export");
+    }
+
+    rename(): void {
+      refused("name")(this.context.storage, this.context);
+    }
+
+    async onTask(): Promise<void> {
+      events.push("run");
+      await sleep(world.clock, workMs);
+      await this.context.entity(Export, "ada").rename();
+    }
+
+    onTaskFailed(): void {
+      events.push("failed");
+    }
+  }
+  const system = await world.start();
+  const spec = { actor: Export, store: world.storeOf(system), restartsAfterUndo: true, maxAlarmAttempts: 2 };
+  await world.outcome(entities(system).host("box", spec).get("ada").begin());
+  await world.clock.advance(300_000);
+  expect(events).toEqual(["run", "run", "failed"]);
+});
+
 it("the log has the error of an onSendFailed that restarts its instance", async () => {
   await using world = await started();
   world.onSendFailed = (storage) => {

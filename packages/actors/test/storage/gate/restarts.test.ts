@@ -1,6 +1,6 @@
 import { AsyncResource } from "node:async_hooks";
 import { once } from "node:events";
-import { DistributedActor, followList, withOptions } from "@rollcall/cluster/actors";
+import { type ActorRef, DistributedActor, followList, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities, workers } from "@rollcall/entities";
 import { topic } from "@rollcall/topics";
@@ -174,6 +174,59 @@ describe("a method that has written does not wait for ever", () => {
   it("for a stream that reports its own send", async () => {
     await using world = await shops();
     expect(await world.outcome(world.a.order("b"))).toBe("ordered");
+  });
+});
+
+describe("a method that reads a stream, and throws later", () => {
+  class Source extends DistributedActor.with("rows", { queries: ["rates"] }) {
+    async *rows(): AsyncGenerator<number> {
+      for (const row of [1, 2, 3]) yield await sleep(this.context.clock, 100).then(() => row);
+    }
+
+    async *rates(): AsyncGenerator<number> {
+      yield await sleep(this.context.clock, 10).then(() => 2);
+    }
+  }
+  class Reader extends DistributedActor.with("copy", "pay", { queries: ["ticks"] }) {
+    async copy(source: ActorRef<Source>): Promise<void> {
+      for await (const row of source.rows()) {
+        this.context.storage.set("at", row);
+        if (row === 3) throw new Error("the row is damaged");
+      }
+    }
+
+    async pay(source: ActorRef<Source>): Promise<void> {
+      this.context.storage.set("isTried", true);
+      await Array.fromAsync(source.rates());
+      this.context.storage.set("cents", -500);
+      await sleep(this.context.clock, 300);
+      throw new Error("declined");
+    }
+
+    async *ticks(): AsyncGenerator<number> {
+      yield await sleep(this.context.clock, 100).then(() => 1);
+    }
+  }
+  async function started() {
+    const world = new StoredWorld();
+    const system = await world.start();
+    const reader = entities(system)
+      .host("box", { actor: Reader, store: world.storeOf(system) })
+      .get("ada");
+    return Object.assign(world, { reader, source: system.spawn(Source) });
+  }
+
+  it("keeps its progress if the stream is no query", async () => {
+    await using world = await started();
+    await world.outcome(world.reader.copy(world.source));
+    expect(world.stored("ada")).toEqual({ at: 2 });
+  });
+
+  it("is not committed by its own actor's stream after the query has ended", async () => {
+    await using world = await started();
+    const ticks = Array.fromAsync(world.reader.ticks());
+    await world.outcome(Promise.allSettled([ticks, world.reader.pay(world.source)]));
+    expect(world.stored("ada")).toBeUndefined();
   });
 });
 
