@@ -98,6 +98,17 @@ for (const program of [mariadb, mysql]) {
       expect(await balance()).toBe(99);
     });
 
+    it("a backend does not keep a connection that has the application's table locks", async () => {
+      const { leave, pool } = await open({ connectionLimit: 4 });
+      await using parts = mysqlBackend({ pool, clock: new VirtualClock() }).open({ system: "shop" });
+      const locking = await leave("LOCK TABLES accounts WRITE");
+      await parts.lease?.values?.read("shop/$cluster").catch(() => {});
+      const next = await pool.getConnection();
+      await locking.query("UNLOCK TABLES");
+      next.release();
+      expect(next.threadId).toBe(locking.threadId);
+    });
+
     it("LOCK TABLES outside a transaction fails no request, and keeps its locks", async () => {
       const { leave, write } = await open();
       const connection = await leave("LOCK TABLES accounts WRITE");

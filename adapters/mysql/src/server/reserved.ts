@@ -15,6 +15,8 @@ const withReserved = new WeakSet<object>();
 export function reservingSource(source: Source, pool: object, clock: Clock): Source {
   let reserved: { readonly connection: Connection; readonly timer: Timer } | undefined;
   let isClosed = false;
+  /** It has the application's table locks, so it has to go back to the pool for the `UNLOCK TABLES`. */
+  let avoided: Connection | undefined;
   const take = () => {
     if (reserved === undefined) return undefined;
     const { connection, timer } = reserved;
@@ -31,8 +33,12 @@ export function reservingSource(source: Source, pool: object, clock: Clock): Sou
   return {
     ...source,
     open: async (signal, timeoutMs) => take() ?? (await source.open(signal, timeoutMs)),
+    avoid(connection) {
+      avoided = connection;
+      source.avoid?.(connection);
+    },
     end(connection) {
-      if (isClosed || withReserved.has(pool)) return source.end(connection);
+      if (isClosed || connection === avoided || withReserved.has(pool)) return source.end(connection);
       withReserved.add(pool);
       reserved = { connection, timer: clock.schedule(RESERVED_MS, giveBack) };
     },

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import type { RecordId, Store, StoreSnapshot } from "@rollcall/core/store";
 import { describe, expect, it } from "vitest";
 import { type Row, rollcallStore, row, TestStore } from "../support/stores.js";
@@ -63,6 +64,16 @@ describe("an export of a store with snapshots", () => {
     const { code } = await exporting(interrupted(source), "--file", source.file, "--wait", "30");
     expect([code, statesIn(readFileSync(source.file, "utf8"))]).toEqual([0, statesOf(AFTER)]);
     expect(readdirSync(source.folder).filter((name) => name.includes("partial"))).toEqual([]);
+  });
+
+  it("outlasts a second interruption that comes after the first wait has ended", async () => {
+    const source = await TestStore.with(...BEFORE);
+    let reads = 0;
+    const module = pausing(source, async () => {
+      if (++reads === 2) await setTimeout(1_100);
+      if (reads <= 2) throw new Error("the connection was lost");
+    });
+    expect(await exporting(module, "--file", source.file, "--wait", "1")).toMatchObject({ code: 0 });
   });
 
   it("fails after an interruption if it writes to a pipe, and an import refuses its output", async () => {
