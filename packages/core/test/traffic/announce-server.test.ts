@@ -2,10 +2,12 @@ import { once } from "node:events";
 import { Agent, createServer, get, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
 import { VirtualClock } from "@rollcall/testkit";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { thisMachine } from "../../src/address/machine.js";
 import { DiscoveryError, defineDiscovery, inMemoryDiscovery, merge, type ServiceInstance } from "../../src/index.js";
+import { DRAINING } from "../../src/traffic/draining.js";
 import { type AnnounceServerOptions, announceServer } from "../../src/traffic/index.js";
 
 async function listening(handle: RequestListener = (_, response) => response.end()): Promise<Server> {
@@ -153,6 +155,46 @@ describe("a server whose registry is away", () => {
   });
 });
 
+describe("the readiness of a server", () => {
+  it("needs setReady and the check, and neither overrules the other", async () => {
+    const acme = registry();
+    let passes = false;
+    const announced = await acme.announce(await listening(), { ready: () => passes });
+    const readiness = () => acme.listed?.metadata?.ready;
+    await announced.setReady(true);
+    expect(readiness()).toBe("false");
+    await announced.setReady(false);
+    passes = true;
+    await acme.clock.advance(2_000);
+    expect(readiness()).toBe("false");
+    await announced.setReady(true);
+    expect(readiness()).toBe("true");
+  });
+
+  it("ends for good when gracefulShutdown begins its drain", async () => {
+    const [server, acme] = [await listening(), registry()];
+    const announced = await acme.announce(server);
+    server.emit(DRAINING);
+    await announced.setReady(true);
+    expect(acme.listed?.metadata).toEqual({ ready: "false" });
+  });
+
+  it("is written only if it changes, or if its last write has failed", async () => {
+    const acme = registry();
+    const announced = await acme.announce(await listening());
+    acme.outage = new DiscoveryError("UNAVAILABLE", "acme: connection refused.");
+    await announced.setReady(true);
+    expect(acme.report).not.toHaveBeenCalled();
+    await announced.setReady(false);
+    acme.outage = undefined;
+    await announced.setReady(false);
+    const { listed } = acme;
+    expect(listed?.metadata).toEqual({ ready: "false" });
+    await announced.setReady(false);
+    expect(acme.listed).toBe(listed);
+  });
+});
+
 describe("the stop of a server", () => {
   it("lists it as not ready for good, withdraws it, and closes it when no request has come for a second", async () => {
     const [server, acme] = [await listening(), registry()];
@@ -183,6 +225,18 @@ describe("the stop of a server", () => {
     expect(acme.clock.now() - begunAt).toBe(6_500);
     await acme.clock.advance(10_000);
     await Promise.all([stopped, cut]);
+  });
+
+  it("finishes a response that has ended, but still waits for its client", async () => {
+    const body = Buffer.alloc(30_000_000);
+    const [server, acme] = [await listening((_, response) => response.end(body)), registry()];
+    const announced = await acme.announce(server);
+    const [response] = await once(get({ host: "127.0.0.1", port: portOf(server) }), "response");
+    const stopped = announced.stop();
+    await acme.clock.advance(2_000);
+    expect([server.listening, (await buffer(response)).length]).toEqual([false, body.length]);
+    await acme.clock.advance(10_000);
+    await stopped;
   });
 
   it("does not turn on the compatibility layer of an HTTP/2 server that uses streams", async () => {

@@ -1,6 +1,7 @@
 import { Heap, type HeapEntry } from "../../runtime/heap.js";
 import type { Random } from "../../runtime/random.js";
 import { Health } from "./health.js";
+import type { Hashed, KeyTable } from "./rendezvous.js";
 
 /** A pick looks at no more turns than this, unless the caller has ruled out all of them. */
 const MAX_TURNS = 32;
@@ -40,12 +41,15 @@ export class Rotation {
   time = 0;
   /** The calls so far for each unit of weight. Unlike `time`, it ignores turns that were passed over. */
   served = 0;
+  /** Created by the first call with a key after the candidates have changed. */
+  keyTable: KeyTable<Candidate & Hashed> | undefined;
 
   get size(): number {
     return this.turns.entries.length;
   }
 
   add(candidate: Candidate, random: Random): void {
+    this.keyTable = undefined;
     candidate.rotation = this;
     candidate.phase ??= random();
     const round = Math.floor(this.time * candidate.weight - candidate.phase + ROUNDING) + 1;
@@ -57,7 +61,7 @@ export class Rotation {
   }
 
   remove(candidate: Candidate): void {
-    candidate.rotation = undefined;
+    this.keyTable = candidate.rotation = undefined;
     this.turns.remove(candidate);
     this.weight -= candidate.weight;
     this.count(candidate, -1);

@@ -1,0 +1,121 @@
+import { VirtualClock } from "@rollcall/testkit";
+import { expect, it, onTestFinished } from "vitest";
+import { type AddressRecords, isReady, registrationByAddress } from "../src/adapter/index.js";
+import { defineDiscovery, formatEndpoint, type ServiceInstance } from "../src/index.js";
+
+const TTL_MS = 15_000;
+
+/** A registry with one record for each address. `beforeWrite` can delay the writes of the service that clients read. */
+function registry() {
+  const clock = new VirtualClock();
+  const rows = new Map<string, { suffix: string; self: ServiceInstance; writer: string; until: number }>();
+  const state = { writes: 0, beforeWrite: async (_: ServiceInstance) => {} };
+  const listed = (suffix: string) =>
+    [...rows.values()].filter((row) => row.suffix === suffix && row.until > clock.now()).map(({ self }) => self);
+  const recordsOf = (suffix: string): AddressRecords => ({
+    lookup: async () => listed(suffix),
+    registration(first, writer) {
+      const key = suffix + formatEndpoint(first);
+      return {
+        async register(self) {
+          if (suffix === "") await state.beforeWrite(self);
+          state.writes++;
+          rows.set(key, { suffix, self, writer, until: clock.now() + TTL_MS });
+        },
+        async update(self, request) {
+          const row = rows.get(key);
+          if (row === undefined || row.writer === writer || row.until <= clock.now())
+            await this.register(self, request);
+        },
+        async renew() {
+          const row = rows.get(key);
+          if (row === undefined || row.until <= clock.now()) return false;
+          if (row.writer === writer) row.until = clock.now() + TTL_MS;
+          return true;
+        },
+        unregister: async () => rows.get(key)?.writer === writer && rows.delete(key),
+      };
+    },
+  });
+  /** Without a pid, the process announces itself as a plain server. @param isAlive whether the process still renews */
+  async function worker(pid: number | undefined, { port = 80, ready = true, isAlive = true, version = "1" } = {}) {
+    const discovery = defineDiscovery({
+      name: "acme",
+      clock: isAlive ? clock : new VirtualClock(),
+      lookup: async () => [],
+      registration: (self) => registrationByAddress(self, `writer-${pid}`, recordsOf),
+    });
+    onTestFinished(() => discovery[Symbol.asyncDispose]());
+    const metadata = { ready: String(ready), version };
+    return await discovery.announce({
+      host: "10.0.0.7",
+      port,
+      ...(pid && { id: `10.0.0.7:${port}:worker-${pid}` }),
+      metadata,
+    });
+  }
+  return Object.assign(state, { clock, listed, readiness: () => listed("").map(isReady), worker });
+}
+
+it("the record of workers has no id, so that clients do not take each worker for a restart", async () => {
+  const { listed, worker } = registry();
+  await worker(1);
+  expect(listed("")).toEqual([{ host: "10.0.0.7", port: 80, metadata: { ready: "true", version: "1" } }]);
+});
+
+it("a worker that starts as not ready leaves the address ready", async () => {
+  const { clock, readiness, worker } = registry();
+  await worker(1);
+  await worker(2, { ready: false });
+  expect(readiness()).toEqual([true]);
+  await clock.advance(60_000);
+  expect(readiness()).toEqual([true]);
+});
+
+it("a ready worker at another port does not keep an address listed", async () => {
+  const { listed, worker } = registry();
+  await worker(1, { port: 8080 });
+  await (await worker(2, { port: 80 }))[Symbol.asyncDispose]();
+  expect(listed("")).toMatchObject([{ port: 8080 }]);
+});
+
+it("workers that stop at the same time withdraw their address", async () => {
+  const { readiness, worker } = registry();
+  const workers = [await worker(1), await worker(2), await worker(3)];
+  await Promise.all(workers.map((each) => each[Symbol.asyncDispose]()));
+  expect(readiness()).toEqual([]);
+});
+
+it("a pause whose write overtakes that of a new worker leaves the address ready", async () => {
+  const world = registry();
+  const first = await world.worker(1);
+  world.beforeWrite = async (self) => void (isReady(self) || (await world.worker(2)));
+  await first.setReady?.(false);
+  expect(world.readiness()).toEqual([true]);
+});
+
+it("after the crash of the only ready worker, the address stays listed as not ready, and is only renewed", async () => {
+  const world = registry();
+  await world.worker(1, { isAlive: false });
+  await world.worker(2, { ready: false });
+  await world.clock.advance(2 * TTL_MS);
+  const { writes } = world;
+  await world.clock.advance(60_000);
+  expect([world.readiness(), world.writes]).toEqual([[false], writes]);
+});
+
+it("a worker that is not ready, or stops, leaves the record of a plain server at its address alone", async () => {
+  const { readiness, worker } = registry();
+  await worker(undefined);
+  const second = await worker(2, { ready: false });
+  expect(readiness()).toEqual([true]);
+  await second[Symbol.asyncDispose]();
+  expect(readiness()).toEqual([true]);
+});
+
+it("the metadata of a worker end with it", async () => {
+  const { listed, worker } = registry();
+  await worker(1);
+  await (await worker(2, { version: "2" }))[Symbol.asyncDispose]();
+  expect(listed("")).toMatchObject([{ metadata: { ready: "true", version: "1" } }]);
+});
