@@ -64,6 +64,21 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
     await expect.poll(() => reached(client)).toEqual(["b", "c"]);
   });
 
+  it("calls with one key in their metadata go to one instance, and other calls take turns", async () => {
+    register({ orders: inMemoryDiscovery([await echo("a"), await echo("b")]) }, { key: "X-User" });
+    const client = connect();
+    await expect.poll(() => reached(client)).toEqual(["a", "b"]);
+    const ownerOf = (_: unknown, user: number) => {
+      const metadata = new grpc.Metadata();
+      metadata.set("x-user", `user-${user}`);
+      return ask(client, metadata);
+    };
+    // With an odd number of calls, taking turns would give each key to the other instance in the second round.
+    const owners = () => Promise.all(Array.from({ length: 41 }, ownerOf));
+    const first = await owners();
+    expect([await owners(), new Set(first).size]).toEqual([first, 2]);
+  });
+
   it("an instance gets calls only while it is ready", async () => {
     const [a, b] = [await echo("a"), await echo("b")];
     const marked = (instance: typeof a, ready: boolean) => ({ ...instance, metadata: { ready: String(ready) } });

@@ -25,11 +25,16 @@ const PATIENCE_MS = { any: 1_000, all: 100 };
 /** grpc-js sets it for each attempt after the first. */
 const RETRY_HEADER = "grpc-previous-rpc-attempts";
 
+export interface CallRules extends PickRules {
+  /** The entry of a call's metadata that has its key. */
+  readonly key?: string | undefined;
+}
+
 /** An endpoint as the resolver hands it to grpc-js, which passes it on to the policy. */
 export interface ListedEndpoint {
   readonly addresses: readonly Endpoint[];
   readonly instance: ServiceInstance;
-  readonly rules: PickRules;
+  readonly rules: CallRules;
 }
 
 /** A list from 1.14 on is wrapped. */
@@ -171,11 +176,13 @@ class BalancingPolicy {
 
   #picker(): Picker {
     const upstreams = this.#upstreams as Upstreams;
+    const keyName = this.#listed[0]?.rules.key;
     return {
       pick: (args): PickResult => {
         const isRetry = args.metadata.get(RETRY_HEADER).length > 0;
-        const other = isRetry ? upstreams.pick(({ health }) => health.failures === 0) : undefined;
-        const upstream = other ?? upstreams.pick();
+        const key = keyName === undefined ? undefined : args.metadata.get(keyName)[0]?.toString();
+        const other = isRetry ? upstreams.pick(({ health }) => health.failures === 0, key) : undefined;
+        const upstream = other ?? upstreams.pick(undefined, key);
         const picker = upstream && this.#children.get(upstream.address)?.picker;
         // The last connection has ended, and another picker follows.
         if (upstream === undefined || picker === undefined) return new this.#api.QueuePicker(this).pick(args);

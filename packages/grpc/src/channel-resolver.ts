@@ -1,6 +1,7 @@
 import { systemClock, type Timer } from "@rollcall/core";
 import { listNames } from "@rollcall/core/internal";
-import type { PickRules, Resolution, ServiceWatch } from "@rollcall/core/traffic/internal";
+import type { Resolution, ServiceWatch } from "@rollcall/core/traffic/internal";
+import type { CallRules } from "./balancing-policy.js";
 import { ChannelListener, type GrpcListener } from "./channel-listener.js";
 import type { GrpcModule } from "./grpc-module.js";
 
@@ -21,7 +22,7 @@ interface ChannelOptions {
 
 export interface Service {
   readonly watch: ServiceWatch;
-  readonly rules: PickRules;
+  readonly rules: CallRules;
 }
 
 export interface ResolverClass {

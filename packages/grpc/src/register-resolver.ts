@@ -1,13 +1,27 @@
 import { type ServiceDiscovery, systemClock } from "@rollcall/core";
-import { isHost, readOptions, requireOption } from "@rollcall/core/internal";
+import { isHost, type OptionRules, readOptions, requireOption } from "@rollcall/core/internal";
 import type { BalancerOptions } from "@rollcall/core/traffic";
 import { CLIENT_DEFAULTS, CLIENT_RULES, reporter, ServiceWatch } from "@rollcall/core/traffic/internal";
 import { registerPolicy } from "./balancing-policy.js";
 import { resolverClass, SCHEME, type Service } from "./channel-resolver.js";
 import { type GrpcModule, isGrpcModule, isRecentEnough, PACKAGE } from "./grpc-module.js";
 
-/** The options of a `balancer`. */
-export interface ResolverOptions extends BalancerOptions {}
+/** The options of a `balancer`, and the place of a call's key. */
+export interface ResolverOptions extends BalancerOptions {
+  /**
+   * The name of an entry of a call's metadata, such as `x-user`. Calls with one value in it go to one instance, as with the
+   * `key` of a balancer. Calls without it take turns. Default: none.
+   */
+  readonly key?: string | undefined;
+}
+
+const RULES: OptionRules<ResolverOptions> = {
+  ...CLIENT_RULES,
+  key: {
+    what: "the name of an entry of the metadata, such as x-user",
+    holds: (value) => typeof value === "string" && /^[\w.-]+$/.test(value),
+  },
+};
 
 const RESOLVER_DEFAULTS = CLIENT_DEFAULTS;
 
@@ -59,7 +73,7 @@ export function registerResolver(
     'the module of `import * as grpc from "@grpc/grpc-js"`',
   );
   requireOption(OWNER, "@grpc/grpc-js", isRecentEnough(grpc), "version 1.12 or newer");
-  const { clock = systemClock, ...checked } = readOptions(OWNER, options, CLIENT_RULES, RESOLVER_DEFAULTS);
+  const { clock = systemClock, ...checked } = readOptions(OWNER, options, RULES, RESOLVER_DEFAULTS);
   const rules = { ...(checked as typeof RESOLVER_DEFAULTS), clock, report: reporter(PACKAGE, checked.report) };
   const added = readServices(services).map(
     ([name, source]) =>
