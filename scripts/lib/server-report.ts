@@ -11,7 +11,19 @@ export const WITHOUT_VARIABLE = "ROLLCALL_WITHOUT_SERVERS";
 /** The variable that limits a run to the tests and servers of one tier: `gate` for each change, or `nightly`. */
 export const TIER_VARIABLE = "ROLLCALL_TIER";
 /** The servers that only nightly tests use. */
-const NIGHTLY_SERVERS = ["coredns", "dnsmasq", "etcd", "etcdctl", "knot", "moto", "nomad", "nats", "prometheus"];
+const NIGHTLY_SERVERS = [
+  "coredns",
+  "dnsmasq",
+  "etcd",
+  "etcd-go-client",
+  "etcdctl",
+  "knot",
+  "moto",
+  "nomad",
+  "nats",
+  "prometheus",
+  "traefik",
+];
 
 export const isLeftOut = (server: string) => process.env[TIER_VARIABLE] === "gate" && NIGHTLY_SERVERS.includes(server);
 

@@ -8,9 +8,9 @@ import { TIER_VARIABLE } from "./server-report.ts";
 
 /** The folders of `integration/adapters` whose tests need servers, and the servers that are fetched before them. */
 export const SUITES: Readonly<Record<string, readonly string[]>> = {
-  consul: ["consul"],
+  consul: ["consul", "traefik"],
   dns: ["bind", "knot", "dnsmasq", "coredns"],
-  etcd: ["etcd-old", "etcd-new", "etcdctl"],
+  etcd: ["etcd-old", "etcd-new", "etcdctl", "etcd-go-client"],
   http: ["nginx", "nomad"],
   kubernetes: ["etcd-new", "kubernetes", "kubectl"],
   mdns: ["avahi"],

@@ -100,6 +100,12 @@ it("an announcement with a TCP check makes the agent connect to the instance", a
   });
 });
 
+it("a worker that shares its port gets a TTL check instead of a TCP check", async () => {
+  const { client, announce } = open({ check: "tcp" });
+  await announce({ host: "10.0.0.7", port: 80, id: "10.0.0.7:80:worker-41" });
+  expect(client.of("register")[0]?.options.check).toMatchObject({ ttl: "15000ms" });
+});
+
 it("an announcement with a TCP check sends no heartbeats and registers again with an agent that lost it", async () => {
   const { clock, client, announce, forget, isRegistered } = open({ check: "tcp" });
   await announce();
@@ -148,7 +154,7 @@ it("an instance that is not ready has a second check, which cannot deregister it
   expect(Object(later[0])[1]).not.toHaveProperty("deregistercriticalserviceafter");
 });
 
-it("setReady(true) rejects if the agent fails to remove the second check, and the removal is repeated", async () => {
+it("setReady(true) rejects if the agent fails to pass the second check, and that request is repeated", async () => {
   const { clock, agent, client, announce } = open();
   const announcement = await announce({ ...SELF, metadata: { ready: "false" } });
   const { put } = agent;
@@ -156,8 +162,11 @@ it("setReady(true) rejects if the agent fails to remove the second check, and th
   await expect(announcement.setReady?.(true)).rejects.toMatchObject({ code: "UNAVAILABLE" });
   agent.put = put;
   await clock.advance(60_000);
-  const removal = { path: "/agent/check/deregister/{id}", params: { id: "rollcall-ready:orders:node-1" } };
-  expect(client.of("put").map(({ options }) => options)).toMatchObject([removal, removal]);
+  const requestTo = (verb: string) => ({
+    path: `/agent/check/${verb}/{id}`,
+    params: { id: "rollcall-ready:orders:node-1" },
+  });
+  expect(client.of("put").map(({ options }) => options)).toMatchObject(["fail", "pass", "pass"].map(requestTo));
 });
 
 it("an announcement sends heartbeats at its interval", async () => {

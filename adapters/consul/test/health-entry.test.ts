@@ -93,3 +93,9 @@ it("the readiness check decides neither the health of an instance nor its metada
   expect([healthOf(draining), readEntry(draining)]).toEqual(["passing", readEntry(entry(7001))]);
   expect(healthOf({ Checks: [{ Status: "critical", Output: "TTL expired" }, readiness] })).toBe("expired");
 });
+
+it("the ports of tagged addresses become metadata, except those that Consul adds", () => {
+  const TaggedAddresses = { grpc: { Port: 9000 }, lan_ipv4: { Port: 8000 }, "consul-virtual": { Port: 8000 } };
+  const entry = { Node: { Node: "a" }, Service: { ID: "stock", Address: "10.0.0.7", Port: 8000, TaggedAddresses } };
+  expect(Object(readEntry(entry)).metadata).toEqual({ "port-grpc": "9000" });
+});

@@ -17,7 +17,14 @@ export const etcdAdapter: AdapterDescription = {
   schemes: ["etcd"],
   examples: ["etcd://10.0.0.7:2379,10.0.0.8:2379/orders"],
   whenEmpty: "etcd responded, and has no key for this service below the prefix.",
-  optionTypes: { url: "list", useNamespace: "boolean", tls: "group", lease: "group", client: "object" },
+  optionTypes: {
+    url: "list",
+    useNamespace: "boolean",
+    grpcNaming: "boolean",
+    tls: "group",
+    lease: "group",
+    client: "object",
+  },
   acceptsUser: true,
   discovery(url) {
     // Ignore the options for leases, so that the URL of a backend also works for its discovery.
@@ -26,8 +33,8 @@ export const etcdAdapter: AdapterDescription = {
   },
   backend: (url) => etcdBackend(optionsOf(url)),
   source(url) {
-    const { url: given, srv, prefix = ETCD_DEFAULTS.prefix, service } = optionsOf(url);
+    const { url: given, srv, prefix = ETCD_DEFAULTS.prefix, service, folder } = optionsOf(url);
     const server = srv === undefined ? serversOf(given ?? ETCD_DEFAULTS.url) : `(SRV records of ${srv})`;
-    return { server, prefix, service };
+    return folder === undefined ? { server, prefix, service } : { server, folder };
   },
 };

@@ -1,13 +1,7 @@
 import { randomUUID } from "node:crypto";
-import {
-  type Announcer,
-  type DefinedDiscovery,
-  defineDiscovery,
-  type RegistrationDefinition,
-  type ServiceInstance,
-} from "@rollcall/core";
+import { type Announcer, type DefinedDiscovery, defineDiscovery, type ServiceInstance } from "@rollcall/core";
 import type { OptionRules } from "@rollcall/core/adapter";
-import { millisecondsRule, removed } from "@rollcall/core/adapter";
+import { type AddressRecords, millisecondsRule, registrationByAddress, removed } from "@rollcall/core/adapter";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
 import {
@@ -79,44 +73,7 @@ export function discoveryOn(
     timeoutMs,
     clock,
   });
-  const ofService = { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
-
-  /** The registration of one instance. It leaves the document alone while another announcer has replaced it. */
-  function registration({ host, port, id }: ServiceInstance): RegistrationDefinition {
-    const _id = { service, host, port };
-    const writer = randomUUID();
-    const renewal = { $set: { expiresAt: { $add: ["$$NOW", Math.ceil(ttlMs)] } } };
-    const rewrite = ({ metadata }: ServiceInstance) => [
-      { $replaceWith: { $literal: { _id, id, metadata, writer } } },
-      renewal,
-    ];
-    /** Changes the document if it is this writer's. Resolves with whether any writer has a live one at the address. */
-    const refresh = (signal: AbortSignal, u: object[]) =>
-      instances.ask(signal, async (requests) => {
-        connection.expectRenewal(writer, true);
-        if ((await requests.update({ q: { _id, writer, ...IS_ALIVE }, u })) === 1) return true;
-        return (await requests.aggregate([{ $match: { _id, ...IS_ALIVE } }])).length > 0;
-      });
-    return {
-      renewMs: ttlMs / 3,
-      async register(self, { signal }) {
-        await instances.askPrepared(signal, (requests) =>
-          requests.update({ q: { _id }, u: rewrite(self), upsert: true }),
-        );
-        connection.expectRenewal(writer, true);
-      },
-      async update(self, request) {
-        if (!(await refresh(request.signal, rewrite(self)))) await this.register(self, request);
-      },
-      renew: (_, { signal }) => refresh(signal, [renewal]),
-      unregister(_, { signal }) {
-        connection.expectRenewal(writer, false);
-        return instances.ask(signal, (requests) =>
-          requests.update({ q: { _id, writer }, u: [{ $project: { _id: 1 } }, { $set: TOMBSTONE }] }),
-        );
-      },
-    };
-  }
+  const recordsOf = (suffix: string) => documentsOf(connection, instances, service + suffix, ttlMs);
 
   return defineDiscovery({
     name,
@@ -131,6 +88,55 @@ export function discoveryOn(
       const collection = `the collection ${collectionPrefix}_instances of the database ${database}`;
       return `MongoDB at ${servers} for the service ${service}, in ${collection}`;
     },
+    lookup: recordsOf("").lookup,
+    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
+    dispose: () => connection.close(),
+  });
+}
+
+/** The documents of one service. */
+function documentsOf(connection: Connection, instances: Collection, service: string, ttlMs: number): AddressRecords {
+  const ofService = { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
+
+  /** The registration of one instance. It leaves the document alone while another announcer has replaced it. */
+  const registration: AddressRecords["registration"] = ({ host, port, id }, writer) => {
+    const _id = { service, host, port };
+    const renewer = randomUUID();
+    const renewal = { $set: { expiresAt: { $add: ["$$NOW", Math.ceil(ttlMs)] } } };
+    const rewrite = ({ metadata }: ServiceInstance) => [
+      { $replaceWith: { $literal: { _id, id, metadata, writer } } },
+      renewal,
+    ];
+    /** Changes the document if it is this writer's. Resolves with whether any writer has a live one at the address. */
+    const refresh = (signal: AbortSignal, u: object[]) =>
+      instances.ask(signal, async (requests) => {
+        connection.expectRenewal(renewer, true);
+        if ((await requests.update({ q: { _id, writer, ...IS_ALIVE }, u })) === 1) return true;
+        return (await requests.aggregate([{ $match: { _id, ...IS_ALIVE } }])).length > 0;
+      });
+    return {
+      renewMs: ttlMs / 3,
+      async register(self, { signal }) {
+        await instances.askPrepared(signal, (requests) =>
+          requests.update({ q: { _id }, u: rewrite(self), upsert: true }),
+        );
+        connection.expectRenewal(renewer, true);
+      },
+      async update(self, request) {
+        if (!(await refresh(request.signal, rewrite(self)))) await this.register(self, request);
+      },
+      renew: (_, { signal }) => refresh(signal, [renewal]),
+      close: () => connection.expectRenewal(renewer, false),
+      unregister(_, { signal }) {
+        connection.expectRenewal(renewer, false);
+        return instances.ask(signal, (requests) =>
+          requests.update({ q: { _id, writer }, u: [{ $project: { _id: 1 } }, { $set: TOMBSTONE }] }),
+        );
+      },
+    };
+  };
+
+  return {
     lookup: ({ signal }) =>
       instances.ask(signal, async (requests) => {
         const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };
@@ -139,6 +145,5 @@ export function discoveryOn(
         return found.map((instance) => (instance.isAlive ? instance : removed(instance)));
       }),
     registration,
-    dispose: () => connection.close(),
-  });
+  };
 }

@@ -4,13 +4,19 @@ import {
   type DefinedDiscovery,
   defineDiscovery,
   type InstanceLike,
-  type RegistrationDefinition,
   type ServiceInstance,
   systemClock,
   systemRandom,
   unreadable,
 } from "@rollcall/core";
-import { millisecondsRule, type OptionRules, readOptions, removed } from "@rollcall/core/adapter";
+import {
+  type AddressRecords,
+  millisecondsRule,
+  type OptionRules,
+  readOptions,
+  registrationByAddress,
+  removed,
+} from "@rollcall/core/adapter";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pool.js";
 import { requestsOn } from "./server/requests.js";
@@ -72,6 +78,31 @@ export function discoveryOn(
   const tables = instanceTables(checked.tablePrefix);
   const [table] = tables.names;
   const run = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true });
+  const recordsOf = (suffix: string) => rowsOf(run, String(table), service + suffix, ttlMs);
+
+  return defineDiscovery({
+    name,
+    clock,
+    random,
+    pollMs,
+    // Let the request time out before core does, because the request's error names the server.
+    timeoutMs: 1.25 * timeoutMs,
+    addressHints: () => ({ registryHosts: [pool.source.host] }),
+    describeQuery() {
+      const { address, database } = pool.source;
+      // If a password in the URL of a pool has an unencoded slash, the client takes its end for the database.
+      const isShown = database && !database.includes("@");
+      const place = `the table ${table}${isShown ? ` of the database ${database}` : ""}`;
+      return `MySQL at ${address} for the service ${service}, in ${place}`;
+    },
+    lookup: recordsOf("").lookup,
+    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
+    dispose: async () => (isShared ? undefined : pool.close()),
+  });
+}
+
+/** The rows of one service. */
+function rowsOf(run: ReturnType<typeof requestsOn>, table: string, service: string, ttlMs: number): AddressRecords {
   const change = (signal: AbortSignal, sql: string, ...values: Value[]) =>
     run(signal, async (session) => {
       await session.requirePrimary();
@@ -82,8 +113,8 @@ export function discoveryOn(
   const isAlive = "expires_at > UTC_TIMESTAMP(6)";
 
   /** The registration of one instance. It leaves the row alone while another announcer has replaced it. */
-  function registration({ host, port, id }: ServiceInstance): RegistrationDefinition {
-    const writer = WRITER + randomUUID();
+  const registration: AddressRecords["registration"] = ({ host, port, id }, writerId) => {
+    const writer = WRITER + writerId;
     const metadataOf = ({ metadata }: ServiceInstance) => JSON.stringify({ ...metadata, [writer]: null });
     /** Changes the row if it is this writer's. Resolves with whether any writer has a live row at the address. */
     const refresh = (signal: AbortSignal, metadata: string | null) =>
@@ -117,23 +148,9 @@ export function discoveryOn(
         await change(signal, sql, host, port, writer);
       },
     };
-  }
+  };
 
-  return defineDiscovery({
-    name,
-    clock,
-    random,
-    pollMs,
-    // Let the request time out before core does, because the request's error names the server.
-    timeoutMs: 1.25 * timeoutMs,
-    addressHints: () => ({ registryHosts: [pool.source.host] }),
-    describeQuery() {
-      const { address, database } = pool.source;
-      // If a password in the URL of a pool has an unencoded slash, the client takes its end for the database.
-      const isShown = database && !database.includes("@");
-      const place = `the table ${table}${isShown ? ` of the database ${database}` : ""}`;
-      return `MySQL at ${address} for the service ${service}, in ${place}`;
-    },
+  return {
     async lookup({ signal }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
         WHERE service = ? AND ${IS_PRIMARY}
@@ -147,8 +164,7 @@ export function discoveryOn(
       return rows.map(instanceOf);
     },
     registration,
-    dispose: async () => (isShared ? undefined : pool.close()),
-  });
+  };
 }
 
 function instanceOf([host, port, id, metadata]: Row): InstanceLike {

@@ -1,4 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { type Announcer, type DefinedDiscovery, defineDiscovery, sleep } from "@rollcall/core";
+import { type AddressRecords, registrationByAddress } from "@rollcall/core/adapter";
 import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
 import { sessionsTo } from "./connections/pool.js";
@@ -37,6 +39,13 @@ export function discoveryOn(
   const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, "discovery", 2, shared, backoffs);
   const listening = client ? sessions : sessionsTo(checked, "discovery", Infinity, undefined, backoffs);
   const run = statementsOn(sessions, { ...checked, ...ofBackend });
+  const recordsOf = (suffix: string): AddressRecords => {
+    const on = suffix ? statementsOn(sessions, { ...checked, ...ofBackend, service: service + suffix }) : run;
+    return {
+      lookup: async ({ signal }) => (await lookupRows(on, table, signal)).values(),
+      registration: (self, writer) => postgresRegistration(self, writer, on, { table, channel, ttlMs }),
+    };
+  };
 
   const hosts = () => destination?.hosts.map((each) => each.hostaddr ?? each.host) ?? hostsOf(client);
   return defineDiscovery({
@@ -48,7 +57,7 @@ export function discoveryOn(
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
     addressHints: () => ({ registryHosts: hosts() }),
     describeQuery: () => describeQuery(checked),
-    lookup: async ({ signal }) => (await lookupRows(run, table, signal)).values(),
+    lookup: recordsOf("").lookup,
     lookupRecords: ({ signal }, keys) => lookupRows(run, table, signal, keys),
     async *changes({ signal }) {
       try {
@@ -59,7 +68,7 @@ export function discoveryOn(
       // Poll instead. A pooler, a standby, and a server without a spare connection send no notifications.
       for (; !signal.aborted; await sleep(clock, renewMs, signal)) yield;
     },
-    registration: (self) => postgresRegistration(self, run, { table, channel, ttlMs }),
+    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
     async dispose() {
       await Promise.all([...new Set([sessions, listening])].map(endSessions));
     },

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import {
   type Announcer,
   type DefinedDiscovery,
@@ -6,7 +7,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
-import { hintChannel } from "@rollcall/core/adapter";
+import { type AddressRecords, hintChannel, registrationByAddress } from "@rollcall/core/adapter";
 import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
 import { locationOf } from "./client-location.js";
 import { connectionOf, connectionTo } from "./connection.js";
@@ -41,6 +42,10 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
 
   const records = recordsOn(send, key, channelName, ttlMs, grace);
   const lookup = async () => (await records.lookup()).values();
+  const recordsOf = (suffix: string): AddressRecords => {
+    const { lookup, registration } = recordsOn(send, key + suffix, channelName + suffix, ttlMs);
+    return { lookup: async () => (await lookup()).values(), registration };
+  };
   // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
   const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
 
@@ -79,7 +84,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     random,
     lookup,
     timeoutMs: 1.5 * timeoutMs,
-    registration: (self) => ({ ...records.registration(self), timeoutMs: allStepsMs }),
+    registration: (self) => ({ ...registrationByAddress(self, randomUUID(), recordsOf), timeoutMs: allStepsMs }),
     onIdle: () => connection.rest?.(),
     dispose: connection.close,
   });

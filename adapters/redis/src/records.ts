@@ -1,12 +1,5 @@
-import { randomUUID } from "node:crypto";
-import {
-  formatEndpoint,
-  type InstanceLike,
-  type RegistrationDefinition,
-  type ServiceInstance,
-  unreadable,
-} from "@rollcall/core";
-import { removed } from "@rollcall/core/adapter";
+import { formatEndpoint, type InstanceLike, type ServiceInstance, unreadable } from "@rollcall/core";
+import { type AddressRecords, removed } from "@rollcall/core/adapter";
 import type { Argument, Command } from "./client.js";
 import type { FailoverGrace } from "./sentinel.js";
 
@@ -29,7 +22,7 @@ export function recordsOn(
 ): {
   /** Reads the records of these addresses, or else all. */
   lookup(addresses?: readonly string[]): Promise<Map<string, InstanceLike>>;
-  registration(self: ServiceInstance): RegistrationDefinition;
+  registration: AddressRecords["registration"];
 } {
   const recordOf = (address: string) => `${key}:${address}`;
   const tombstoneOf = (address: string) => `${key}#withdrawn:${address}`;
@@ -68,9 +61,8 @@ export function recordsOn(
   }
 
   /** The registration of one instance. It leaves the record alone while another announcer has replaced it. */
-  function registration(first: ServiceInstance): RegistrationDefinition {
+  const registration: AddressRecords["registration"] = (first, writer) => {
     const address = formatEndpoint(first);
-    const writer = randomUUID();
     // A request of its own, because the documented ACL allows neither scripts nor transactions.
     const isReplaced = async () => {
       const [record] = await get([recordOf(address)]);
@@ -109,7 +101,7 @@ export function recordsOn(
         await send("PUBLISH", channel, address);
       },
     };
-  }
+  };
 
   return { lookup, registration };
 }

@@ -113,6 +113,15 @@ describe.skipIf(!consul)("Consul's own clients", () => {
     });
   });
 
+  it("get an instance after a pause, although the agent has no token of its own", async () => {
+    assert(consul);
+    const token = randomUUID();
+    await using bare = await ConsulServer.start(consul, { managementToken: token, lacksAgentToken: true });
+    await using discovery = consulDiscovery({ service: "orders", url: bare.url, token, timeoutMs: IN_TIME_MS });
+    await (await discovery.announce(NOT_READY)).setReady?.(true);
+    await expect.poll(() => new ConsulClient(bare.url, { token }).ids("orders")).toEqual([SELF.id]);
+  });
+
   it("do not get an instance in maintenance after setReady(true)", async () => {
     const { service, create, getsNoCalls } = await begin("agent");
     const announcement = await create().announce(NOT_READY);

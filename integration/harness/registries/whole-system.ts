@@ -10,6 +10,7 @@ import { freePort } from "../ports.ts";
 import { BUSY_MACHINE_MS } from "../timeouts.ts";
 import { until } from "../until.ts";
 import type { Registry, RegistryServer } from "./registry.ts";
+import { expectSharedPort } from "./shared-port.ts";
 import { expectSharedService } from "./shared-service.ts";
 
 const LIMIT_MS = 300_000;
@@ -107,6 +108,13 @@ export function wholeSystem(registry: Registry): void {
       await using other = await discoveryOf(registry, server);
       await using discovery = await discoveryOf(registry, server);
       await expectSharedService(other, { discovery }, context);
+    });
+
+    it("lists the address of workers while one of them is ready", async (context) => {
+      await using server = await registry.start({});
+      await using client = await discoveryOf(registry, server);
+      const [{ expiryMs, factory, module }, options] = [registry, server.options(SERVICE, { port: server.port })];
+      await expectSharedPort({ module, factory, options }, client, expiryMs, context);
     });
 
     it("removes all registrations when its nodes leave", async ({ onTestFinished }) => {

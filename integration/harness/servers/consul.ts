@@ -22,6 +22,8 @@ export function findConsul(options?: FindProgramOptions): Promise<Program> {
 export interface ConsulOptions {
   /** Deny all requests without a permission. This token has all permissions. */
   readonly managementToken?: string;
+  /** Whether the agent lacks a token of its own. Default: it has the management token. */
+  readonly lacksAgentToken?: boolean;
   /** Only use HTTPS, with these PEM files. */
   readonly tls?: { readonly ca: string; readonly certificate: string; readonly key: string; readonly mutual?: boolean };
   /** Store data on disk, so that a restart keeps it. Default: in memory, as with `-dev`. */
@@ -83,11 +85,14 @@ interface Ports {
   readonly serf: number;
 }
 
-function configFor({ managementToken, tls, dnsPort }: ConsulOptions, { port, server, serf }: Ports): object {
+function configFor(
+  { managementToken, lacksAgentToken, tls, dnsPort }: ConsulOptions,
+  { port, server, serf }: Ports,
+): object {
   const http = tls ? { http: -1, https: port } : { http: port, https: -1 };
   const tokens = {
     initial_management: managementToken,
-    agent: managementToken,
+    ...(!lacksAgentToken && { agent: managementToken }),
     ...(dnsPort && { dns: managementToken }),
   };
   return {

@@ -1,6 +1,7 @@
 import { etcdArguments } from "../../../packages/cli/src/demo/registry/launch.ts";
 import { freePort } from "../ports.ts";
 import { type FindProgramOptions, findProgram, type Program } from "./find-program.ts";
+import { builtModule } from "./install/go-tools.ts";
 import { answers, ServerProcess } from "./server-process.ts";
 
 /** `old` is an installed version or Debian's, `new` is the newest, `any` is the one that is available sooner. */
@@ -24,6 +25,12 @@ export function findEtcd(age: EtcdAge, options?: FindProgramOptions): Promise<Pr
 export function findEtcdctl(): Promise<Program> {
   const debian = { packages: ["etcd-client"], path: "usr/bin/etcdctl" };
   return findProgram({ program: "etcdctl", versionArguments: ["version"], debian });
+}
+
+/** A program with etcd's client for Go. @throws Error if it is not available, with the reason */
+export async function findEtcdGoClient(): Promise<Program> {
+  const path = await builtModule("etcd-go-client", `${import.meta.dirname}/../../adapters/etcd/go-client`);
+  return { path, description: path };
 }
 
 export interface EtcdFiles {

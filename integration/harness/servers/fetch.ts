@@ -10,11 +10,12 @@ import { findAvahi } from "./dns/avahi.ts";
 import { findCoreDns } from "./dns/coredns.ts";
 import { findDnsmasq } from "./dns/dnsmasq.ts";
 import { findKnot } from "./dns/knot.ts";
-import { findEtcd, findEtcdctl } from "./etcd.ts";
+import { findEtcd, findEtcdctl, findEtcdGoClient } from "./etcd.ts";
 import { findMoto } from "./http/moto.ts";
 import { findNginx } from "./http/nginx.ts";
 import { findNomad } from "./http/nomad.ts";
 import { findPrometheus } from "./http/prometheus.ts";
+import { findTraefik } from "./http/traefik.ts";
 import { findMariaDb, findMysql } from "./install/mysql.ts";
 import { findPorcupine } from "./install/porcupine.ts";
 import { findKubeApiServer, findKubectl } from "./kube-apiserver.ts";
@@ -48,9 +49,11 @@ const SERVERS = {
   mysql: { find: findMysql, ...CONDA },
   mongodb: { find: findMongodb, ...CONDA },
   nomad: { find: findNomad, ...CONDA },
+  traefik: { find: findTraefik, ...CONDA },
   moto: { find: findMoto, from: "PyPI" },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
+  "etcd-go-client": { find: findEtcdGoClient, from: "Go modules", minutes: 1 },
   coredns: { find: findCoreDns, from: "Go modules", minutes: 1 },
   porcupine: { find: findPorcupine, from: "Go modules", minutes: 1 },
   consul: { find: findConsul, from: "Go modules", minutes: 4 },

@@ -1,4 +1,5 @@
 import { type InstanceLike, type ServiceInstance, unreadable } from "@rollcall/core";
+import { isWorker } from "@rollcall/core/adapter";
 import { isLinkLocal, isLoopback } from "../dns/address.js";
 import { nameKey } from "../dns/names.js";
 import { readTxt } from "../dns/txt.js";
@@ -18,7 +19,7 @@ interface Candidate {
 
 /**
  * Merges the links' instances into one entry per name. If two names have the same host and port, only the latest is
- * kept: the process has restarted under another name. An instance without an address becomes an unreadable entry,
+ * kept: the process has restarted under another name. Workers that share a port are all kept. An instance without an address becomes an unreadable entry,
  * which core leaves out and reports.
  */
 export function assemble(views: Iterable<LinkView>): InstanceLike[] {
@@ -33,7 +34,7 @@ export function assemble(views: Iterable<LinkView>): InstanceLike[] {
   const byPlace = new Map<string, InstanceLike>();
   for (const { found, candidates } of byName.values()) {
     const instance = toInstance(found, candidates);
-    const place = instance ? `${instance.host} ${instance.port}` : found.name;
+    const place = instance && !isWorker(instance) ? `${instance.host} ${instance.port}` : found.name;
     if (!byPlace.has(place)) byPlace.set(place, instance ?? unreadable(withoutAddress(found)));
   }
   return [...byPlace.values()];
