@@ -1,12 +1,16 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../scripts/lib/server-report.ts";
 import { consul } from "../adapters/consul/program.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
 import { addressOf, filter, findFaultyNetworks, Site } from "../harness/network/site.ts";
 import { NodeProcess } from "../harness/processes/node-process.ts";
 import { EtcdServer, findEtcd } from "../harness/servers/etcd.ts";
 import type { Program } from "../harness/servers/find-program.ts";
+import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
+import { run } from "../harness/servers/run.ts";
 import { ServerProcess } from "../harness/servers/server-process.ts";
 import { until } from "../harness/until.ts";
 import type { CallingHandlers } from "./programs/calling-orders.ts";
@@ -14,12 +18,21 @@ import { exampleModule } from "./support/example-module.ts";
 
 const namespaces = await findServer("network-namespaces", findFaultyNetworks);
 const etcd = await findServer("etcd", () => findEtcd("any"));
+const postgres = await findServer("postgres", findPostgres);
 
 const CALLER = fileURLToPath(new URL("programs/calling-orders.ts", import.meta.url));
-/** As many as the calling program has. */
-const CALLERS = 4;
+/** As many as the calling program has, with all its clients. */
+const CALLERS = 16;
 /** The machines with lower numbers run the servers. */
 const [CLIENT, REGISTRY] = [5, 6];
+
+/** Returns a function that copies a file of the guide for another adapter. */
+const withAdapter = (name: string, url: string) => (file: string) => {
+  const code = readFileSync(file, "utf8").replaceAll("consul", name);
+  const copy = file.replace(/\.ts$/, `-${name}.ts`);
+  writeFileSync(copy, code.replace('"orders" }', `"orders", url: "${url}" }`));
+  return copy;
+};
 
 /** Each starts its registry, and returns a file of the guide as it is for that registry, with its variables. */
 const REGISTRIES = {
@@ -36,17 +49,21 @@ const REGISTRIES = {
     const machine = { prefix: site.machine(REGISTRY).prefix, address: addressOf(REGISTRY) };
     const server = await EtcdServer.start(etcd as Program, { machine });
     onTestFinished(() => server[Symbol.asyncDispose]());
-    const adapt = (file: string) => {
-      const code = readFileSync(file, "utf8").replaceAll("consul", "etcd");
-      const copy = file.replace(/\.ts$/, "-etcd.ts");
-      writeFileSync(copy, code.replace('"orders" }', `"orders", url: "http://${machine.address}:${server.port}" }`));
-      return copy;
-    };
-    return { env: {}, adapt };
+    return { env: {}, adapt: withAdapter("etcd", `http://${machine.address}:${server.port}`) };
+  },
+  async postgres(site: Site) {
+    const hba = join(temporaryFolder("hba", onTestFinished), "pg_hba.conf");
+    chmodSync(dirname(hba), 0o755);
+    writeFileSync(hba, "host all all all scram-sha-256");
+    const settings = { listen_addresses: addressOf(REGISTRY), hba_file: hba };
+    const { prefix } = site.machine(REGISTRY);
+    const server = await PostgresServer.start(postgres as NonNullable<typeof postgres>, settings, undefined, prefix);
+    onTestFinished(() => server[Symbol.asyncDispose]());
+    return { env: {}, adapt: withAdapter("postgres", server.url().replace("127.0.0.1", addressOf(REGISTRY))) };
   },
 };
 
-describe.skipIf(!namespaces || !consul || !etcd).each(["consul", "etcd"] as const)(
+describe.skipIf(!namespaces || !consul || !etcd || !postgres).each(["consul", "etcd", "postgres"] as const)(
   "the guide's programs on %s",
   (name) => {
     it("fail no call in a deploy, and only calls in flight when a server is killed or vanishes", {
@@ -54,25 +71,26 @@ describe.skipIf(!namespaces || !consul || !etcd).each(["consul", "etcd"] as cons
     }, async () => {
       const site = await Site.create(REGISTRY, onTestFinished);
       const { adapt, env } = await REGISTRIES[name](site);
-      const [program, module] = ["// server.ts", "// orders.ts"].map((marker) =>
+      const [program, services, other] = ["// server.ts", "// services.ts", "// orders.ts"].map((marker) =>
         adapt(exampleModule("discovery/without-a-cluster", marker)),
       );
       const start = (number: number) =>
         new NodeProcess(String(program), { ...site.machine(number).processOptions, env });
       const servers = new Map([1, 2, 3].map((number) => [number, start(number)]));
-      const options = { ...site.machine(CLIENT).processOptions, env, setup: { module }, serves: true };
+      const options = { ...site.machine(CLIENT).processOptions, env, setup: { services, other }, serves: true };
       const client = new NodeProcess<never, CallingHandlers>(CALLER, options);
       const untilListed = async () => {
         const wanted = [...servers.keys()].sort().map((number) => `${addressOf(number)}:8080`);
-        await expect.poll(async () => (await client.ask("listed")).sort(), { timeout: 90_000 }).toEqual(wanted);
+        await expect.poll(() => client.ask("listed"), { timeout: 90_000 }).toEqual([wanted, wanted]);
         const calls = await client.ask("calls");
-        await until(async () => (await client.ask("calls")) > calls + 200, "the calls go on");
+        await until(async () => (await client.ask("calls")) > calls + 100, "the calls go on");
       };
       const failuresOf = async (phase: string) => {
         await untilListed();
-        const { calls, failures } = await client.ask("take");
-        console.log(`${name}, ${phase}: ${failures.length} of ${calls} calls failed`, ...new Set(failures));
-        return failures;
+        const tallies = await client.ask("take");
+        for (const { calls, failures, name: by } of tallies)
+          console.log(`${name}, ${phase}, ${by}: ${failures.length} of ${calls} calls failed`, ...new Set(failures));
+        return tallies.flatMap(({ failures }) => failures);
       };
       await untilListed();
       await client.ask("take");
@@ -95,6 +113,19 @@ describe.skipIf(!namespaces || !consul || !etcd).each(["consul", "etcd"] as cons
       // The request on each open connection is lost. New connections time out, and their calls go to other servers.
       expect((await failuresOf("a machine that drops all packets")).length).toBeLessThanOrEqual(CALLERS);
       await client.ask("stop");
+
+      // The guide gives a server 30 s for its stop, whether the registry falls silent before its start or after it.
+      await filter(site.machine(REGISTRY), ['iifname != "lo" drop']);
+      const late = start(1);
+      const isServing = () => run([...site.machine(1).prefix, "curl", "127.0.0.1:8080"]).then(Boolean, () => false);
+      await until(isServing, "the server responds");
+      const ends = [late, servers.get(3)].map(async (server) => {
+        const signalledAt = performance.now();
+        const exit = await server?.kill("SIGTERM", 30_000);
+        console.log(`${name} is silent: a stop took ${Math.round(performance.now() - signalledAt)} ms`);
+        return exit;
+      });
+      expect(await Promise.all(ends), String(late)).toEqual(Array(2).fill({ code: 0, signal: null }));
     });
   },
 );
