@@ -11,6 +11,8 @@ it.for([5, 6] as const)(
   `the programs of release ${LAST_RELEASE} compile with today's packages and TypeScript %i`,
   (version) => {
     const tsc = COMPILERS[version];
-    expect([...examples.problemsOfDocs(tsc), ...examples.problemsOfProjects(tsc)]).toEqual([]);
+    // TypeScript 5 does not know the target of these projects, es2025.
+    const options = version === 5 ? { target: "esnext" } : {};
+    expect([...examples.problemsOfDocs(tsc), ...examples.problemsOfProjects(tsc, options)]).toEqual([]);
   },
 );

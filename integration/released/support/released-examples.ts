@@ -42,15 +42,18 @@ export class ReleasedExamples {
     });
   }
 
-  /** Compiles each project with its own options and today's packages. @returns the errors */
-  problemsOfProjects(tsc: string): string[] {
+  /** Compiles each project with today's packages, and with its own options unless they are given. @returns the errors */
+  problemsOfProjects(tsc: string, options: object = {}): string[] {
     const cwd = this.#write();
     const configs = filesOf(this.#folder, "examples/*/tsconfig.json");
     if (configs.length === 0) throw new Error(`${this.#folder} has no projects.`);
     return configs.flatMap((config) => {
       // Its references lead to the packages of the release, so they are left out.
-      const { references: _, ...own } = readJson<{ references?: unknown }>(join(this.#folder, config));
-      writeFileSync(join(cwd, config), JSON.stringify(own));
+      const { references: _, ...own } = readJson<Record<string, object>>(join(this.#folder, config));
+      writeFileSync(
+        join(cwd, config),
+        JSON.stringify({ ...own, compilerOptions: { ...own.compilerOptions, ...options } }),
+      );
       const args = ["-p", config, "--noEmit", "--pretty", "false"];
       const { error, status, stderr, stdout } = spawnSync(tsc, args, { cwd, encoding: "utf8" });
       if (error !== undefined) throw error;
