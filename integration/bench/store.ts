@@ -3,7 +3,7 @@ import { findPostgres, PostgresServer } from "../harness/servers/postgres.ts";
 import { benchmark } from "./lib/benchmark.ts";
 import { flag, number, oneOf } from "./lib/options.ts";
 import { measureAlarms } from "./store/alarms.ts";
-import { measureReads, measureReadsAgainstRelease, measureWrites } from "./store/calls.ts";
+import { measureAgainstRelease, measureReads, measureWrites } from "./store/calls.ts";
 import { measureKeys } from "./store/keys.ts";
 import { measureLoads } from "./store/loads.ts";
 import { measureFootprints, measureScan, measureTypes } from "./store/memory.ts";
@@ -36,8 +36,9 @@ await benchmark(OPTIONS, async ({ only, quick, rounds }) => {
   });
   const has = (part: typeof only) => only === undefined || only === part;
   if (has("writes")) await measureWrites(server.url(), rounds);
+  if (has("writes")) await measureAgainstRelease(server.url(), "writes of entities", rounds);
   if (has("reads")) await measureReads(server.url(), rounds);
-  if (has("reads")) await measureReadsAgainstRelease(server.url(), rounds);
+  if (has("reads")) await measureAgainstRelease(server.url(), "storage.get", rounds);
   if (has("alarms")) {
     const [stored, firing] = quick ? [100_000, 3_000] : [1_000_000, 30_000];
     await measureAlarms(server.url(), { stored, firing, rounds });

@@ -36,23 +36,26 @@ export async function measureReads(url: string, rounds: number): Promise<void> {
   verdicts.atMost("a call that reads with storage.get", speedUp(measured, plain, stored), 1.1, unit);
 }
 
+/** The limits for the time of a call, as a multiple of that with the last release. */
+const MOST_TIMES = { "storage.get": 1.05, "writes of entities": 1.1 };
+
 /** Two processes of the same code differ by up to a tenth, so each release has several. */
-export async function measureReadsAgainstRelease(url: string, rounds: number): Promise<void> {
+export async function measureAgainstRelease(url: string, name: keyof typeof MOST_TIMES, rounds: number): Promise<void> {
   const release = await findRelease(LAST_RELEASE);
   await using processes = new Processes();
   const copies = [1, 2, 3, 4, 5, 6];
   const nodes: Nodes = {};
   for (const copy of copies) {
-    nodes[`today ${copy}`] = await start(processes, url, "storage.get");
-    nodes[`last release ${copy}`] = await start(processes, url, "storage.get", release.folder);
+    nodes[`today ${copy}`] = await start(processes, url, name);
+    nodes[`last release ${copy}`] = await start(processes, url, name, release.folder);
   }
   // The speed of the machine changes within seconds, so the rounds are short.
   const measured = await compare(nodes, 64, 5 * rounds, ROUND_MS / 5);
-  const together = (name: string, round: number) =>
-    mean(copies.map((copy) => measured.values(`${name} ${copy}`, "rate")[round] as number));
+  const together = (build: string, round: number) =>
+    mean(copies.map((copy) => measured.values(`${build} ${copy}`, "rate")[round] as number));
   const ratios = Array.from({ length: 5 * rounds }, (_, at) => together("last release", at) / together("today", at));
-  const what = `a call that reads with storage.get (rounds: ${spread(ratios)})`;
-  verdicts.atMost(what, median(ratios), 1.05, ` × the time with ${LAST_RELEASE}`);
+  const what = `${name} (rounds: ${spread(ratios)})`;
+  verdicts.atMost(what, median(ratios), MOST_TIMES[name], ` × the time with ${LAST_RELEASE}`);
 }
 
 /** Each candidate has a process and a table of its own. @param packages the folder of a release, instead of today's */
