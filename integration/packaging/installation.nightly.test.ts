@@ -51,7 +51,7 @@ describe("npm install of this repository's Git URL", () => {
       'import { staticDiscovery } from "rollcall/static"; try { staticDiscovery(1); } catch (e) { console.log(e.stack); }',
     );
     const { stdout } = await run(folder, process.execPath, ["--enable-source-maps", "fails.mjs"]);
-    expect(stdout).toMatch(/rollcall\/dist\/static\/src\/index\.ts:\d+/);
+    expect(stdout).toMatch(/rollcall\/dist\/static\/src\/discovery\.ts:\d+/);
   });
 
   it("gives every published package as a part of that one, with types", async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { markdownFiles } from "../../scripts/lib/example-check.ts";
-import { checkLinks, checkLinksOnSite } from "../../scripts/lib/link-check.ts";
+import { checkLinks } from "../../scripts/lib/link-check.ts";
+import { checkLinksOnSite } from "../../scripts/lib/site-links.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Fixture } from "./fixture.ts";
 
