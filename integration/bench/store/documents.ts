@@ -49,7 +49,8 @@ export function startNode(): Promise<Cluster.ClusterSystem> {
 }
 
 export async function writesOfEntities(url: string, via: "url" | "pool" = "url"): Promise<Call> {
-  const options = via === "url" ? { url } : { pool: new pg.Pool({ connectionString: url }), tablePrefix: via };
+  const server = via === "url" ? { url } : { pool: new pg.Pool({ connectionString: url }) };
+  const options = { ...server, tablePrefix: `writes_${process.pid}` };
   const system = await startNode();
   const documents = entities(system).host("document", { actor: Stored, store: postgresStore(options) });
   await system.cluster.joined();
