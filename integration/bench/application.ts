@@ -1,4 +1,5 @@
 /** Measures an HTTP service with 30 types as it starts, serves, deploys and stops, beside Effect's cluster and plain `pg`. */
+import { idleChecks, spares } from "./application/parts/housekeeping.ts";
 import { leave } from "./application/parts/leave.ts";
 import { life } from "./application/parts/life.ts";
 import { rest } from "./application/parts/rest.ts";
@@ -10,12 +11,12 @@ import { flag, number, numbers, oneOf, someOf } from "./lib/options.ts";
 import { useScratchFolder } from "./lib/scratch.ts";
 import { installPeers } from "./peers/candidates.ts";
 
-const PARTS = ["service", "together", "life", "leave", "rest"] as const;
+const PARTS = ["service", "checks", "spares", "together", "life", "leave", "rest"] as const;
 const OPTIONS = {
   only: someOf("parts to run (default: all; with --quota: service,leave)", PARTS),
   sides: someOf("of service; effect is installed when it is needed, and is not part of --quick", SIDES),
   database: oneOf("the other sides and rest need postgres, which is the default", DATABASES),
-  rounds: number("of service and together", { usual: 3, quick: 1 }),
+  rounds: number("of service and together, and joins in spares", { usual: 3, quick: 1 }),
   nodes: {
     ...numbers("", { usual: [] }),
     about: "sizes of the cluster (default: 3 for service and leave; 10,20 for together; 1,3,6 for rest)",
@@ -36,6 +37,8 @@ const OPTIONS = {
   after: number("seconds of load after a deploy", { usual: 10, quick: 1, least: 0 }),
   idle: number("seconds without requests in together", { usual: 5, quick: 1 }),
   seconds: number("of load in life, and up to 60 for each size in rest", { usual: 120, quick: 5 }),
+  checks: number("of idle entities, each 10 s", { usual: 4, quick: 1 }),
+  live: number("running keys of all nodes in spares", { usual: 100_000, quick: 3_000 }),
   running: numbers("keys of each node in leave", { usual: [0, 3_000, 9_000], quick: [300], least: 0 }),
   quick: flag("one round with short phases, a low rate and few keys"),
 };
@@ -50,6 +53,8 @@ await benchmark(OPTIONS, async ({ database = "postgres", nodes, only: named, sid
   if (database !== "postgres") console.log("The sides without Rollcall and the part rest run only on postgres.");
   if (only.includes("service") && possible.includes("effect")) installPeers();
   if (only.includes("service")) for (const size of sizes(3)) await service(size, options);
+  if (only.includes("checks")) await idleChecks(options);
+  if (only.includes("spares")) await spares(options);
   if (only.includes("together")) for (const size of sizes(10, 20)) await together(size, options);
   if (only.includes("life")) await life(options);
   if (only.includes("leave")) for (const size of sizes(3)) await leave(size, options);

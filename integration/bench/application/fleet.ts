@@ -30,6 +30,8 @@ export interface Container {
   readonly grace: number;
   /** For Node.js. */
   readonly flags?: readonly string[];
+  /** For Rollcall's types. */
+  readonly idleMs?: number;
 }
 
 /** The start of one node until it is ready, or its leave from `SIGTERM` to its exit. */
@@ -64,9 +66,13 @@ export class Fleet implements AsyncDisposable {
     this.#quota = new Quota(container.quota);
   }
 
-  /** Starts a node, and waits for its `/ready`. @returns undefined if the node has ended, or was killed as too late */
-  async add(version = "1"): Promise<HttpClient | undefined> {
-    const { flags = [], grace } = this.#container;
+  /**
+   * Starts a node, and waits for its `/ready`.
+   *
+   * @returns undefined if the node has ended, or was killed as too late
+   */
+  async add(version = "1", { isBalanced = true } = {}): Promise<HttpClient | undefined> {
+    const { flags = [], grace, idleMs } = this.#container;
     await this.#quota?.ready;
     const since = performance.now();
     const node: Node = new Child(this.#module, { flags, main: this.#main, onLog: (line) => this.#logged.push(line) });
@@ -78,13 +84,13 @@ export class Fleet implements AsyncDisposable {
     });
     using _deadline = setTimeout(() => node.signal("SIGKILL"), READY_TIMEOUT_MS);
     // The exit code and the log report a failed start.
-    const endpoints = await node.call.start(this.#database, version, grace * 1_000).catch(() => undefined);
+    const endpoints = await node.call.start(this.#database, version, grace * 1_000, idleMs).catch(() => undefined);
     if (endpoints === undefined) return undefined;
     while (this.#running.has(node) && !(await succeeds(endpoints.readyUrl))) await pause(PROBE_MS);
     if (!this.#running.has(node)) return undefined;
     this.#starts.push({ seconds: (performance.now() - since) / 1_000, processorUs: processUs(node.pid) });
     const client = new HttpClient(endpoints.port);
-    this.#balanced.push({ node, client });
+    if (isBalanced) this.#balanced.push({ node, client });
     return client;
   }
 
@@ -130,6 +136,16 @@ export class Fleet implements AsyncDisposable {
       node.signal("SIGKILL");
     }
     await Promise.all(nodes.map(({ exited }) => exited));
+  }
+
+  /** Of the running nodes of Rollcall, from the oldest to the newest. */
+  moments(): Promise<Rollcall.Moments[]> {
+    return Promise.all([...this.#running].map((node) => (node as Child<typeof Rollcall>).call.whenJoined()));
+  }
+
+  /** Sends `SIGTERM` to the newest node, and waits for its exit. */
+  async stopNewest(): Promise<void> {
+    await Promise.all([...this.#running].slice(-1).map((node) => this.#stop(node)));
   }
 
   /** The largest heap after a garbage collection. */

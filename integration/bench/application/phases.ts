@@ -2,7 +2,7 @@ import { mean, percentile } from "../lib/statistics.ts";
 import { descendantsUs, processUs } from "../lib/usage.ts";
 import type { Database } from "./databases/database.ts";
 import type { Fleet } from "./fleet.ts";
-import type { Traffic } from "./traffic.ts";
+import { p99Of, type Sample, type Traffic } from "./traffic.ts";
 
 const SAMPLE_MS = 250;
 const PROGRESS_MS = 15_000;
@@ -15,6 +15,9 @@ export interface Phase {
   readonly failed: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  /** From the server's HTTP handler on. */
+  readonly handlerP99Ms: number;
+  readonly samples: readonly Sample[];
   /** Processor time, including the nodes that have ended. */
   readonly nodesUs: number;
   readonly databaseUs: number;
@@ -56,7 +59,9 @@ export class Phases {
     const peaks = await this.#peaksDuring(work);
     const after = await this.counters();
     const lockRows = await this.#database.lockRows();
-    const { failures, latenciesMs } = this.#traffic.take();
+    const samples = this.#traffic.take();
+    const latenciesMs = samples.map(({ latencyMs }) => latencyMs);
+    const failures = samples.flatMap(({ failure }) => failure ?? []);
     const { exits, leaves, logged, starts } = this.#fleet.take();
     const phase = {
       name,
@@ -64,7 +69,9 @@ export class Phases {
       requests: latenciesMs.length,
       failed: failures.length,
       p50Ms: percentile(latenciesMs, 0.5) || 0,
-      p99Ms: percentile(latenciesMs, 0.99) || 0,
+      p99Ms: p99Of(samples),
+      handlerP99Ms: p99Of(samples, "handlerMs"),
+      samples,
       nodesUs: after.nodesUs - before.nodesUs,
       databaseUs: after.databaseUs - before.databaseUs,
       readySeconds: Math.max(0, ...starts.map(({ seconds }) => seconds)),

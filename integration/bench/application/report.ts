@@ -14,6 +14,7 @@ export function printPhases(title: string, phases: readonly Phase[], costs: Colu
     failed: (phase) => phase.failed,
     "p50 ms": (phase) => phase.p50Ms,
     "p99 ms": (phase) => phase.p99Ms,
+    "from the handler on": (phase) => phase.handlerP99Ms,
     ...costs,
     connections: (phase) => phase.connections,
     refused: (phase) => phase.refusedLogins,

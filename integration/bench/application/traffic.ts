@@ -1,16 +1,31 @@
-import { sum } from "../lib/statistics.ts";
+import { percentile, sum } from "../lib/statistics.ts";
 import { verdicts } from "../lib/verdicts.ts";
 import type { Fleet } from "./fleet.ts";
-import type { HttpClient } from "./http-client.ts";
+import type { HttpClient, Outcome } from "./http-client.ts";
 import type { Request, Workload } from "./workloads.ts";
 
 const CALLERS = 64;
 
+/** One request. A failed request has a latency, too. */
+export interface Sample {
+  /** As `Date.now()` counts, so that it compares with the times of other processes. */
+  readonly dueAt: number;
+  readonly latencyMs: number;
+  /** Leaves out the wait for the server to accept the connection, and to read the request. */
+  readonly handlerMs: number;
+  readonly failure: string | undefined;
+}
+
+export const p99Of = (samples: readonly Sample[], figure: "latencyMs" | "handlerMs" = "latencyMs"): number =>
+  percentile(
+    samples.map((sample) => sample[figure]),
+    0.99,
+  ) || 0;
+
 /** Sends requests to a fleet, and records their outcomes. */
 export class Traffic {
   readonly #fleet: Fleet;
-  readonly #latenciesMs: number[] = [];
-  readonly #failures: string[] = [];
+  readonly #samples: Sample[] = [];
   /** By account. */
   readonly #additions = new Map<number, { sent: number; confirmed: number }>();
 
@@ -19,9 +34,10 @@ export class Traffic {
   }
 
   async send(client: HttpClient | undefined, { account, action }: Request, dueAt = performance.now()): Promise<void> {
-    const failure = client === undefined ? "no ready node" : await client.get(`/${action}/${account}`);
-    this.#latenciesMs.push(performance.now() - dueAt);
-    if (failure !== undefined) this.#failures.push(failure);
+    const outcome: Outcome = (await client?.get(`/${action}/${account}`)) ?? { failure: "no ready node" };
+    const latencyMs = performance.now() - dueAt;
+    const { failure, handlerMs = latencyMs } = outcome;
+    this.#samples.push({ dueAt: performance.timeOrigin + dueAt, latencyMs, handlerMs, failure });
     if (action !== "add" && action !== "addOnce") return;
     const { confirmed = 0, sent = 0 } = this.#additions.get(account) ?? {};
     this.#additions.set(account, { sent: sent + 1, confirmed: confirmed + Number(failure === undefined) });
@@ -54,9 +70,9 @@ export class Traffic {
     return this.burst(accounts, (account) => ({ action: "read", account }));
   }
 
-  /** The outcomes since the last call. Failed requests have a latency, too. */
-  take(): { latenciesMs: number[]; failures: string[] } {
-    return { latenciesMs: this.#latenciesMs.splice(0), failures: this.#failures.splice(0) };
+  /** The requests that have ended since the last call. */
+  take(): Sample[] {
+    return this.#samples.splice(0);
   }
 
   /** Each stored count has to lie between the confirmed and the sent additions of its account. */

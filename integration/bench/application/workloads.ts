@@ -26,6 +26,11 @@ export function plainWorkload(accounts: number): Workload {
   });
 }
 
+/** Half of the requests read, and the others write values. All accounts are equally likely. */
+export function evenWorkload(accounts: number): Workload {
+  return () => ({ action: Math.random() < 0.5 ? "read" : "add", account: randomInt(accounts) });
+}
+
 /** Half of the requests read, and the others write values, receipts, lists and alarms. More accounts run than with Zipf's law. */
 export function richWorkload(accounts: number): Workload {
   return () => ({

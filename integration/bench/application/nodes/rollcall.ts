@@ -41,7 +41,22 @@ class Account extends DistributedActor.with("read", "add", "post", "remind") {
   }
 }
 
-export async function start({ kind, url }: DatabaseAddress, version: string, graceMs: number): Promise<Endpoints> {
+let moments: Promise<Moments>;
+
+/** As `Date.now()` counts. */
+export interface Moments {
+  readonly hostedAt: number;
+  readonly joinedAt: number;
+}
+
+export const whenJoined = (): Promise<Moments> => moments;
+
+export async function start(
+  { kind, url }: DatabaseAddress,
+  version: string,
+  graceMs: number,
+  idleMs?: number,
+): Promise<Endpoints> {
   const backend = await BACKENDS[kind]();
   const server = createServer();
   const system = await ClusterSystem.start(SYSTEM, (settings) => {
@@ -50,8 +65,11 @@ export async function start({ kind, url }: DatabaseAddress, version: string, gra
   });
   gracefulShutdown(system, { servers: [server], graceMs, drainMs: DRAIN_MS });
   const management = await managementServer(system, { port: 0, ready: { http: () => server.listening } });
-  const host = (at: number) => entities(system).host(typeOf(at), { actor: class extends Account {}, store: true });
+  const host = (at: number) =>
+    entities(system).host(typeOf(at), { actor: class extends Account {}, store: true, idleMs });
   const types = Array.from({ length: TYPES }, (_, at) => host(at));
+  const hostedAt = Date.now();
+  moments = system.cluster.joined().then(() => ({ hostedAt, joinedAt: Date.now() }));
   const port = await serve(server, (action, account) => {
     const entity = (types[account % TYPES] as EntityType<Account>).get(keyOf(account));
     return action === "addOnce" ? withOptions(entity, { idempotencyKey: randomUUID() }).add() : entity[action]();

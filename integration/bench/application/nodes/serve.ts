@@ -20,15 +20,17 @@ export async function serveUntilSignal(act: Act, dispose: () => Promise<unknown>
   return { port, readyUrl: `http://127.0.0.1:${readyPort}/ready` };
 }
 
-/** Serves `/<action>/<account>`. @returns the port */
+/** Serves `/<action>/<account>`. A response ends with the milliseconds of its handler. @returns the port */
 export function serve(server: Server, act: Act): Promise<number> {
   server.on("request", async ({ url = "" }, response) => {
     const [, action, account] = url.split("/");
+    const since = performance.now();
+    const end = (body: unknown) => response.end(`${body} ${(performance.now() - since).toFixed(2)}${END}`);
     try {
-      response.end(`${await act(action as Action, Number(account))}${END}`);
+      end(await act(action as Action, Number(account)));
     } catch (error) {
       response.statusCode = 503;
-      response.end(`${(error as { code?: string }).code ?? error}${END}`);
+      end((error as { code?: string }).code ?? error);
     }
   });
   return listen(server);

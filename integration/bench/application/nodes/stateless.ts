@@ -5,7 +5,7 @@ import { type Endpoints, serveUntilSignal } from "./serve.ts";
 
 export { heapBytes } from "../../lib/heap.ts";
 
-export async function start({ url }: DatabaseAddress, _version: string, _graceMs: number): Promise<Endpoints> {
+export async function start({ url }: DatabaseAddress, ..._unused: unknown[]): Promise<Endpoints> {
   const pool = new pg.Pool({ connectionString: url, connectionTimeoutMillis: 5_000 });
   pool.on("error", ({ message }) => console.error(message));
   const read = async (table: string, key: string) =>

@@ -48,7 +48,7 @@ export async function leave(nodes: number, options: Options): Promise<void> {
 }
 
 /** After many first calls, nodes lock further shards ahead. That work would otherwise fall into the leave. */
-async function locksSettled(database: Database): Promise<void> {
+export async function locksSettled(database: Database): Promise<void> {
   let before: number;
   do {
     before = await database.lockRows();
