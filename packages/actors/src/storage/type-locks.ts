@@ -50,6 +50,10 @@ export class TypeLocks implements Tenant {
     return this.#group.shards.map(({ isOpen }, number) => (isOpen ? number : -1)).filter((number) => number >= 0);
   }
 
+  hasActors(shard: number): boolean {
+    return (this.#group.shards[shard]?.activations.size ?? 0) > 0;
+  }
+
   lost(shard: number): void {
     for (const { stored } of this.#actorsOf(shard)) stored?.notOwned();
   }

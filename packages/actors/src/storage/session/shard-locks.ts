@@ -94,12 +94,9 @@ export class ShardLocks {
    * member may be waiting for the removal.
    */
   readonly #asked = new WeakSet<ShardLock>();
-  /**
-   * The types, singletons and jobs that have stopped on this node. A periodic cleanup drops their locks from memory.
-   */
-  readonly #removed = new WeakSet<Tenant>();
   readonly #ahead = new LocksAhead();
   readonly #timer: DeadlineTimer;
+  /** While there are locks: gives the unused ones back, and drops the free ones from memory. */
   readonly #sweep: DeadlineTimer;
   /** The attempts to acquire, watch or release locks that are in progress. A node that leaves waits for them. */
   readonly #attempts = new Set<Promise<void>>();
@@ -117,11 +114,12 @@ export class ShardLocks {
     this.#context = context;
     this.#timer = new DeadlineTimer(clock, () => this.#proceed());
     this.#sweep = new DeadlineTimer(clock, (now) => {
-      const held = [...this.#locks.values()].filter(({ phase }) => phase === "held");
       if (context.mayHaveRival()) this.#ahead.reset();
-      for (const lock of held) if (!this.#ahead.keeps(lock.tenantName)) lock.releaseIfUnused(now);
-      const hasLeftovers = this.#forgetRemoved();
-      if (held.length > 0 || hasLeftovers) this.#sweep.ringAt(now + UNUSED_MS);
+      for (const lock of this.#locks.values()) {
+        if (lock.phase === "held" && !this.#ahead.keeps(lock.tenantName)) lock.releaseIfUnused(now);
+        else if (lock.isBlank && !this.#busy.has(lock) && !this.#dueAt.has(lock)) this.#locks.delete(lock.key);
+      }
+      if (this.#locks.size > 0) this.#sweep.ringAt(now + UNUSED_MS);
     });
   }
 
@@ -134,7 +132,7 @@ export class ShardLocks {
    */
   async enter(tenant: Tenant, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const lock = this.#lockOf(tenant, shard);
-    const isMiss = lock.phase === "free";
+    const isMiss = lock.phase === "free" && tenant.hasActors?.(shard) === true;
     const entering = lock.enter(tenant);
     if (onWrite !== undefined) lock.onWrite(onWrite);
     if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(tenant, this.#context.types());
@@ -188,15 +186,6 @@ export class ShardLocks {
   /** Unlocks a shard that this node no longer runs, as soon as no actor uses the lock. */
   release(tenant: Tenant, shard: number): void {
     if (this.#locks.size > 0) this.#locks.get(keyOf(tenant, shard))?.release();
-  }
-
-  /**
-   * Notes that a type, singleton or job has stopped on this node, so that its locks are dropped from memory after their
-   * release.
-   */
-  remove(tenant: Tenant): void {
-    this.#removed.add(tenant);
-    this.#sweep.ringBy(this.#now() + UNUSED_MS);
   }
 
   /**
@@ -262,23 +251,9 @@ export class ShardLocks {
   #lockOf(tenant: Tenant, shard: number): ShardLock {
     const lock =
       this.#locks.get(keyOf(tenant, shard)) ?? new ShardLock(tenant, shard, this.#context.node.clock, this.#due);
+    if (this.#locks.size === 0) this.#sweep.ringBy(this.#now() + UNUSED_MS);
     this.#locks.set(lock.key, lock);
     return lock;
-  }
-
-  /**
-   * Frees the memory of the unused locks of the types, singletons and jobs that have stopped on this node.
-   *
-   * @returns whether one of their locks cannot be forgotten yet
-   */
-  #forgetRemoved(): boolean {
-    let hasLeftovers = false;
-    for (const lock of this.#locks.values()) {
-      if (!this.#removed.has(lock.tenant)) continue;
-      if (lock.isBlank && !this.#busy.has(lock) && !this.#dueAt.has(lock)) this.#locks.delete(lock.key);
-      else hasLeftovers = true;
-    }
-    return hasLeftovers;
   }
 
   readonly #due = (lock: ShardLock, at = this.#now()): void => {
@@ -519,7 +494,6 @@ export class ShardLocks {
   async #write(taken: ReadonlyMap<ShardLock, Change>, term: Term): Promise<void> {
     if (term.isOver || taken.size === 0) return;
     for (const lock of taken.keys()) lock.writing();
-    this.#sweep.ringBy(this.#now() + UNUSED_MS);
     const writing = this.#context.records.commit([...taken.values()]);
     // Let actors load their records while this commit is in flight, but only if no other cluster may exist. Another
     // cluster may win the lock, and the load would then make the next write of that cluster's actor fail.

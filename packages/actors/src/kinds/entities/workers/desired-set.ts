@@ -6,9 +6,8 @@ import { keyOf, nameOf } from "../shards/entity-name.js";
 
 /** Maximum number of keys in one shard. A type reaches that with more than a million. */
 const MAX_KEYS = 2_000;
-/** Pause after a failed load, and between two looks for changes by others, such as a restore. In milliseconds. */
+/** Pause after a failed load, in milliseconds. */
 const RETRY_MS = 1_000;
-const COMPARE_MS = 60_000;
 
 interface Change extends PromiseWithResolvers<boolean> {
   readonly name: string;
@@ -21,6 +20,8 @@ export class DesiredSet {
   names: ReadonlySet<string> | undefined;
   /** Why the last load has failed. */
   problem: string | undefined;
+  /** The record's state when it was last seen. */
+  state: string | null = null;
   readonly #group: ShardGroup;
   readonly #shard: number;
   readonly #onChange: () => void;
@@ -28,17 +29,20 @@ export class DesiredSet {
   readonly #changes: Change[] = [];
   /** The workers whose last run began after the last change of their key. */
   readonly #begun = new Set<string>();
-  /** The record's state when it was last seen. */
-  #state: string | null = null;
   #isWriting = false;
   #isRetryDue = false;
   #isEnded = false;
 
+  /** @param onChange is called after each successful load or write */
   constructor(group: ShardGroup, shard: number, onChange: () => void) {
     this.#group = group;
     this.#shard = shard;
     this.#onChange = onChange;
-    this.#compareLater();
+  }
+
+  /** Whether the shard has no key, and no change waits for the next write. */
+  get isEmpty(): boolean {
+    return this.state === null && this.names?.size === 0 && this.#changes.length === 0;
   }
 
   load(): void {
@@ -96,7 +100,7 @@ export class DesiredSet {
         state = outcomes.includes(true) ? this.#format(names) : record.state;
         return state === record.state ? undefined : { state, alarms: [], isLast: state === null };
       });
-      [this.names, this.#state, this.problem] = [names, state, undefined];
+      [this.names, this.state, this.problem] = [names, state, undefined];
       this.#onChange();
       for (const [at, { reject, resolve }] of (changes ?? []).entries()) {
         const outcome = outcomes[at] as boolean | Refusal;
@@ -147,18 +151,6 @@ export class DesiredSet {
     this.#group.later(RETRY_MS, () => {
       this.#isRetryDue = false;
       if (this.problem !== undefined) this.load();
-    });
-  }
-
-  #compareLater(): void {
-    this.#group.later(COMPARE_MS, () => {
-      if (this.#isEnded) return;
-      this.#compareLater();
-      // Reload if the record has changed. Ignore a failed read: the store has logged it, and the known keys still hold.
-      this.#group.storage?.readDesiredWorkers(this.#shard)?.then(
-        (record) => (record?.state ?? null) !== this.#state && this.load(),
-        () => {},
-      );
     });
   }
 }

@@ -6,13 +6,15 @@ import { DesiredSet } from "./desired-set.js";
 import { FiniteRuns } from "./finite-runs.js";
 import { StartQueue } from "./start-queue.js";
 import { SupervisedWorker, type Supervision } from "./supervised-worker.js";
-import { WorkerKeys } from "./worker-keys.js";
+import type { WantedKeys } from "./worker-keys.js";
 import type { WorkerCensus, WorkerPlan } from "./worker-plan.js";
 
 /** Number of workers that `explain()` names. */
 const NAMED = 5;
 /** Failures beyond this number in this time are counted, and not logged one by one. */
 const LOGGED = { failures: 20, inMs: 10_000 };
+/** Pause between two looks for keys that others have changed, as a restore does. In milliseconds. */
+const COMPARE_MS = 60_000;
 
 export interface WorkerLimits {
   readonly count: number | undefined;
@@ -31,8 +33,13 @@ interface OwnedShard {
   weight: number;
 }
 
-/** Keeps the wanted workers of one type running in the shards that this node owns. */
-export class Supervisor implements Supervision, WorkerCensus {
+/**
+ * Keeps the wanted workers of one type running in the shards that this node owns.
+ *
+ * A new owner has to load the stored keys of each of its shards, also if there are none, because only that load fences
+ * the former owner. Of a shard without keys, it then keeps only the number, so that the shard stays blank.
+ */
+export class Supervisor implements Supervision, WantedKeys, WorkerCensus {
   readonly group: ShardGroup;
   readonly queue: StartQueue<SupervisedWorker>;
   readonly minBackoffMs: number;
@@ -42,6 +49,8 @@ export class Supervisor implements Supervision, WorkerCensus {
   readonly finiteRuns: FiniteRuns;
   readonly #plan: WorkerPlan;
   readonly #shards = new Map<number, OwnedShard>();
+  /** The shards that this node owns, and has found without stored keys. They are not in `#shards`. */
+  readonly #empty = new Set<number>();
   /** By shard, the number of workers that should run here, whether or not this node owns the shard yet. */
   readonly #due = new Array<number>(SHARDS).fill(0);
   #wanted = 0;
@@ -65,28 +74,29 @@ export class Supervisor implements Supervision, WorkerCensus {
     this.minBackoffMs = minBackoffMs;
     this.maxBackoffMs = maxBackoffMs;
     plan.census = this;
+    if (count === undefined) this.#compareLater();
   }
 
   /** Must be called when a shard may have opened or closed, or the plan has changed. */
   settled(number: number): void {
-    const mayHaveWorkers = this.count === undefined || this.#plan.has(number);
-    const begins = mayHaveWorkers && this.group.shards[number]?.isOpen === true;
-    const shard = (begins ? this.group.shardAt(number) : this.group.shards[number]) as Shard;
-    const owned = begins ? this.#own(shard) : this.#shards.get(number);
-    if (owned !== undefined && !shard.runs) {
-      this.#shards.delete(number);
-      owned.desiredSet?.end();
-      for (const worker of owned.workers.values()) worker.end();
+    const { isOpen, runs } = this.group.shards[number] as Shard;
+    const mayHaveWorkers = this.count === undefined ? !this.#empty.has(number) : this.#plan.has(number);
+    if (mayHaveWorkers && isOpen && !this.#shards.has(number)) this.#own(number).desiredSet?.load();
+    const owned = this.#shards.get(number);
+    if (!runs && (this.#shards.delete(number) || this.#empty.delete(number))) {
+      owned?.desiredSet?.end();
+      for (const worker of owned?.workers.values() ?? []) worker.end();
       this.#plan.review();
     } else if (owned !== undefined) {
-      if (owned.mayStart !== this.mayStartIn(shard) || owned.weight !== this.#plan.weightOf(number))
-        this.#compare(shard);
+      if (owned.mayStart !== this.#mayStartIn(number) || owned.weight !== this.#plan.weightOf(number))
+        this.#compare(number);
     }
     this.#recount(number);
   }
 
-  owns(number: number): boolean {
-    return this.#shards.has(number);
+  /** See `ShardWorkers.isInUse`. */
+  isInUse(number: number): boolean {
+    return (this.#shards.get(number)?.workers.size ?? 0) > 0;
   }
 
   /** See `ShardWorkers.willFinish`. */
@@ -97,7 +107,7 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   sizeOf(number: number): number | undefined {
-    return this.#shards.get(number)?.desiredSet?.names?.size;
+    return this.#empty.has(number) ? 0 : this.#shards.get(number)?.desiredSet?.names?.size;
   }
 
   desiredSetOf({ number }: Shard): DesiredSet | undefined {
@@ -105,15 +115,17 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   /** Whether workers may start in a shard. They wait for the plan, which may assign the shard to another node. */
-  mayStartIn({ isOpen, move, number }: Shard): boolean {
-    const { services, tasks } = this.group;
-    const stays = move.delay === undefined ? !tasks.holdsWorkers : move.delay === "blocked";
-    return isOpen && stays && move.owner === services.node.self.id && this.#plan.has(number);
+  mayStartIn({ number }: Shard): boolean {
+    return this.#mayStartIn(number);
   }
 
-  /** Returns the object that serves requests for the keys of a shard. @param shardName the name that callers use */
-  keysOf(shard: Shard, shardName: string): WorkerKeys {
-    return new WorkerKeys({ shard, shardName, wanted: this.#own(shard).desiredSet ?? this.#numbered(shard.number) });
+  async namesIn(number: number): Promise<ReadonlySet<string>> {
+    if (this.count !== undefined) return this.#numbered(number);
+    return this.#empty.has(number) ? new Set() : await this.#storedKeysOf(number).known();
+  }
+
+  async change(number: number, name: string, isWanted: boolean): Promise<boolean> {
+    return await this.#storedKeysOf(number).change(name, isWanted);
   }
 
   readonly repaired = (name: string): void => {
@@ -180,20 +192,54 @@ export class Supervisor implements Supervision, WorkerCensus {
     return this.#shards.get(this.group.type.shardOf(name))?.workers.get(name);
   }
 
-  #own(shard: Shard): OwnedShard {
-    let owned = this.#shards.get(shard.number);
-    if (owned !== undefined) return owned;
+  #mayStartIn(number: number): boolean {
+    const { services, shards, tasks } = this.group;
+    const { isOpen, move } = shards[number] as Shard;
+    const stays = move.delay === undefined ? !tasks.holdsWorkers : move.delay === "blocked";
+    return isOpen && stays && move.owner === services.node.self.id && this.#plan.has(number);
+  }
+
+  #storedKeysOf(number: number): DesiredSet {
+    if (this.group.shards[number]?.runs !== true) throw new Error("the shard has moved");
+    return (this.#shards.get(number) ?? this.#own(number)).desiredSet as DesiredSet;
+  }
+
+  #own(number: number): OwnedShard {
     const loaded = () => {
-      if (this.#shards.get(shard.number) !== owned) return;
-      this.#compare(shard);
-      this.#recount(shard.number);
+      if (this.#shards.get(number) !== owned) return;
+      this.#compare(number);
+      if (desiredSet?.isEmpty) {
+        desiredSet.end();
+        this.#shards.delete(number);
+        this.#empty.add(number);
+      }
+      this.#recount(number);
       this.#plan.review();
     };
-    const desiredSet = this.count === undefined ? new DesiredSet(this.group, shard.number, loaded) : undefined;
-    owned = { desiredSet, workers: new Map(), mayStart: false, weight: 0 };
-    this.#shards.set(shard.number, owned);
-    desiredSet?.load();
+    const desiredSet = this.count === undefined ? new DesiredSet(this.group, number, loaded) : undefined;
+    const owned: OwnedShard = { desiredSet, workers: new Map(), mayStart: false, weight: 0 };
+    if (desiredSet !== undefined && this.#empty.delete(number)) desiredSet.names = new Set();
+    this.#shards.set(number, owned);
     return owned;
+  }
+
+  /** Reloads the keys of the shards whose records have changed. */
+  #compareLater(): void {
+    this.group.later(COMPARE_MS, () => {
+      this.#compareLater();
+      for (const number of [...this.#shards.keys(), ...this.#empty]) {
+        const reloadUnless = (state: string | null) => {
+          const known = this.#empty.has(number) ? null : this.#shards.get(number)?.desiredSet?.state;
+          if (known !== undefined && known !== state)
+            (this.#shards.get(number) ?? this.#own(number)).desiredSet?.load();
+        };
+        // Ignore a failed read: the store has logged it, and the known keys still hold.
+        this.group.storage?.readDesiredWorkers(number)?.then(
+          (record) => reloadUnless(record?.state ?? null),
+          () => {},
+        );
+      }
+    });
   }
 
   #numbered(number: number): ReadonlySet<string> {
@@ -202,12 +248,12 @@ export class Supervisor implements Supervision, WorkerCensus {
   }
 
   /** Ends the workers of a shard that are no longer wanted, and adds the missing workers. */
-  #compare(shard: Shard): void {
-    const owned = this.#shards.get(shard.number) as OwnedShard;
+  #compare(number: number): void {
+    const owned = this.#shards.get(number) as OwnedShard;
     const { desiredSet, workers } = owned;
-    owned.mayStart = this.mayStartIn(shard);
-    owned.weight = this.#plan.weightOf(shard.number);
-    const wanted = desiredSet === undefined ? this.#numbered(shard.number) : desiredSet.names;
+    owned.mayStart = this.#mayStartIn(number);
+    owned.weight = this.#plan.weightOf(number);
+    const wanted = desiredSet === undefined ? this.#numbered(number) : desiredSet.names;
     for (const [name, worker] of workers) {
       if (wanted?.has(name)) continue;
       workers.delete(name);
@@ -215,17 +261,17 @@ export class Supervisor implements Supervision, WorkerCensus {
       worker.end();
     }
     for (const name of wanted ?? []) {
-      if (!workers.has(name))
-        workers.set(name, new SupervisedWorker(this, shard, name, this.#plan.failuresOf(shard.number)));
+      const shard = this.group.shardAt(number) as Shard;
+      if (!workers.has(name)) workers.set(name, new SupervisedWorker(this, shard, name, this.#plan.failuresOf(number)));
       if (owned.mayStart) workers.get(name)?.resume();
     }
   }
 
   #recount(number: number): void {
     const owned = this.#shards.get(number);
-    const isKnown = owned !== undefined && (owned.desiredSet === undefined || owned.desiredSet.names !== undefined);
+    const isKnown = this.count === undefined ? this.sizeOf(number) !== undefined : owned !== undefined;
     const isComing = this.group.shards[number]?.move.owner === this.group.services.node.self.id;
-    const due = isKnown ? owned.workers.size : isComing ? this.#plan.weightOf(number) : 0;
+    const due = isKnown ? (owned?.workers.size ?? 0) : isComing ? this.#plan.weightOf(number) : 0;
     this.#wanted += due - (this.#due[number] as number);
     this.#due[number] = due;
     this.counted(0);

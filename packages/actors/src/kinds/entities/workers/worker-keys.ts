@@ -1,54 +1,67 @@
 import { DistributedActor, Refusal } from "../../../kernel/index.js";
-import type { Shard } from "../../../sharding/index.js";
+import type { ShardGroup } from "../../../sharding/index.js";
 import { type Page, pageOf } from "../shards/key-queries.js";
-import type { DesiredSet } from "./desired-set.js";
 
-export interface WorkerKeysContext {
-  readonly shard: Shard;
-  /** The name under which the shard is called. */
-  readonly shardName: string;
-  /** The stored keys, or the names of a fixed number of workers. */
-  readonly wanted: DesiredSet | ReadonlySet<string>;
+/** The wanted workers of a type, in the shards that this node owns. The methods reject if the shard has moved. */
+export interface WantedKeys {
+  readonly group: ShardGroup;
+  /** Undefined if the keys are stored. */
+  readonly count: number | undefined;
+  namesIn(shard: number): Promise<ReadonlySet<string>>;
+  /** Only for stored keys. @returns whether the keys have changed */
+  change(shard: number, name: string, isWanted: boolean): Promise<boolean>;
 }
 
 /** The wanted workers of one shard. It is called like an actor, and is never spawned. */
 export class WorkerKeys extends DistributedActor.with("has", "page", "add", "remove") {
-  readonly #context: WorkerKeysContext;
+  readonly #wanted: WantedKeys;
+  readonly #shard: number;
+  /** The name under which the shard is called. */
+  readonly #shardName: string;
 
-  constructor(context: WorkerKeysContext) {
+  constructor(wanted: WantedKeys, shard: number, shardName: string) {
     super();
-    this.#context = context;
+    this.#wanted = wanted;
+    this.#shard = shard;
+    this.#shardName = shardName;
   }
 
   async has(name: string): Promise<boolean> {
-    return (await this.#names()).has(name);
+    return (await this.#whileOwned(this.#wanted.namesIn(this.#shard))).has(name);
   }
 
-  async page(after: string): Promise<Page> {
-    return pageOf(await this.#names(), after);
+  /** @param others further shards. The response covers those that could take this call now, and have no key */
+  async page(after: string, others: readonly number[] = []): Promise<Page> {
+    const isEmpty = async (number: number) => {
+      const shard = this.#wanted.group.shards[number];
+      if (!shard?.acceptsCalls || !shard.isReady("", false)) return false;
+      // The caller asks again for a shard that fails here, and then gets its error.
+      return await this.#wanted.namesIn(number).then(
+        ({ size }) => size === 0,
+        () => false,
+      );
+    };
+    const own = this.#whileOwned(this.#wanted.namesIn(this.#shard));
+    const [names, ...areEmpty] = await Promise.all([own, ...others.map(isEmpty)]);
+    return { ...pageOf(names, after), uncovered: others.filter((_, at) => !areEmpty[at]) };
   }
 
   add(name: string): Promise<boolean> {
-    return this.#whileOwned(this.#desiredSet("add").change(name, true));
+    return this.#change("add", name);
   }
 
   /** @param isOwnRun whether the run of this worker asks, which would otherwise wait for its own end */
   async remove(name: string, isOwnRun?: boolean): Promise<boolean> {
-    const wasWanted = await this.#whileOwned(this.#desiredSet("remove").change(name, false));
-    const stopped = this.#context.shard.activations.get(name)?.task?.stop();
+    const wasWanted = await this.#change("remove", name);
+    const stopped = this.#wanted.group.shards[this.#shard]?.activations.get(name)?.task?.stop();
     if (isOwnRun !== true) await stopped;
     return wasWanted;
   }
 
-  async #names(): Promise<ReadonlySet<string>> {
-    const { wanted } = this.#context;
-    return "known" in wanted ? await this.#whileOwned(wanted.known()) : wanted;
-  }
-
-  #desiredSet(method: string): DesiredSet {
-    const { shard, wanted } = this.#context;
-    if ("known" in wanted) return wanted;
-    const why = `${shard.host.type.name} has a fixed count, so ${method}() cannot change its keys`;
+  #change(method: "add" | "remove", name: string): Promise<boolean> {
+    const { count, group } = this.#wanted;
+    if (count === undefined) return this.#whileOwned(this.#wanted.change(this.#shard, name, method === "add"));
+    const why = `${group.type.name} has a fixed count, so ${method}() cannot change its keys`;
     throw new Refusal("INVALID_OPTION", `${why}. Host it with a store and without count.`);
   }
 
@@ -59,9 +72,9 @@ export class WorkerKeys extends DistributedActor.with("has", "page", "add", "rem
     try {
       return await request;
     } catch (error) {
-      const { shardName, shard } = this.#context;
-      if (shard.runs) throw error;
-      throw new Refusal("ACTOR_STOPPED", `The keys of ${shard.host.type.name} are moving.`, { actor: shardName });
+      const { shards, type } = this.#wanted.group;
+      if (shards[this.#shard]?.runs) throw error;
+      throw new Refusal("ACTOR_STOPPED", `The keys of ${type.name} are moving.`, { actor: this.#shardName });
     }
   }
 }
