@@ -145,6 +145,7 @@ export class SimulatedStore {
       ),
       commit: served("commit", (writes: readonly RecordWrite[]) => writes.map((write) => this.#write(write))),
       due: served("due", (query: DueQuery) => this.#due(query)),
+      dueOfAll: served("due", (queries: readonly DueQuery[]) => queries.map((query) => this.#due(query))),
       keys: served("keys", (query: KeysQuery) => this.#keys(query)),
       peek: served("peek", (ids: readonly RecordId[]) => ids.map((id) => this.read(id)?.state ?? null)),
       read: served("read", (ids: readonly RecordId[], { maxBytes }) =>

@@ -6,11 +6,54 @@ import { type ReadOptions, type Requests, successorOf } from "../client/collecti
  * the alarms of the next records in the index, and the later alarms of earlier records.
  */
 export async function due(requests: Requests, query: DueQuery, options: ReadOptions): Promise<DueAlarm[]> {
-  const { after, collection, limit, shards, until } = query;
-  const start = after ? { collection, at: after.at, key: after.key } : { collection };
-  const shard = { $in: shards };
-  const range = { $gt: start, $lt: { collection, at: until + 1 } };
-  const page = [
+  const { after, collection, limit, shards } = query;
+  const list = async (pipeline: object[]) => (await requests.aggregate(pipeline, options)) as DueAlarm[];
+  const next = await list([...nextRecords(query), ...pageOf(query)]);
+  if (after === undefined) return next;
+  const earlier = {
+    due: { $gt: { collection }, $lte: startOf(query) },
+    shard: { $in: shards },
+    lastAt: { $gte: after.at },
+  };
+  const later = await list([{ $match: earlier }, ...pageOf(query)]);
+  return [...next, ...later].sort(byTimeAndKey).slice(0, limit);
+}
+
+/** The first pages of {@link due} for several queries, with one command. @param coll the name of MongoDB's collection */
+export async function dueOfAll(
+  requests: Requests,
+  coll: string,
+  queries: readonly DueQuery[],
+  options: ReadOptions,
+): Promise<DueAlarm[][]> {
+  const [first, ...others] = queries.map((query, place) => [
+    ...nextRecords(query),
+    ...pageOf(query),
+    { $set: { place } },
+  ]);
+  if (first === undefined) return [];
+  const found = await requests.aggregate(
+    [...first, ...others.map((pipeline) => ({ $unionWith: { coll, pipeline } }))],
+    options,
+  );
+  const pages = Map.groupBy(found, ({ place }) => Number(place));
+  // A union does not promise to keep the order of its parts.
+  return queries.map((_, place) => (pages.get(place) ?? []).map(({ at, key }) => ({ key, at })).sort(byTimeAndKey));
+}
+
+function startOf({ after, collection }: DueQuery): object {
+  return after ? { collection, at: after.at, key: after.key } : { collection };
+}
+
+function nextRecords(query: DueQuery): object[] {
+  const { collection, limit, shards, until } = query;
+  const due = { $gt: startOf(query), $lt: { collection, at: until + 1 } };
+  return [{ $match: { due, shard: { $in: shards } } }, { $sort: { due: 1 } }, { $limit: limit }];
+}
+
+/** Turns records into their alarms that belong to the page. */
+function pageOf({ after, limit, until }: DueQuery): object[] {
+  return [
     { $project: { _id: 0, at: "$alarms.at", key: "$_id.key" } },
     { $unwind: "$at" },
     { $match: { at: { $lte: until } } },
@@ -18,13 +61,6 @@ export async function due(requests: Requests, query: DueQuery, options: ReadOpti
     { $sort: { at: 1, key: 1 } },
     { $limit: limit },
   ];
-  const list = async (...records: object[]) => (await requests.aggregate([...records, ...page], options)) as DueAlarm[];
-  const next = await list({ $match: { due: range, shard } }, { $sort: { due: 1 } }, { $limit: limit });
-  if (after === undefined) return next;
-  const later = await list({
-    $match: { due: { $gt: { collection }, $lte: start }, shard, lastAt: { $gte: after.at } },
-  });
-  return [...next, ...later].sort(byTimeAndKey).slice(0, limit);
 }
 
 /** The server compares UTF-8, and JavaScript would compare UTF-16. */

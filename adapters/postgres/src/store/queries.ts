@@ -72,16 +72,26 @@ export function peekQuery({ states }: StoreTables, ids: readonly RecordId[]): Qu
   return { settings: BY_INDEX, text, values: [withPlaces(ids)], needsPrimary: true, ids };
 }
 
-/** Rows: `key` and `time`. */
-export function dueQuery({ alarms }: StoreTables, { after, collection, limit, shards, until }: DueQuery): Query {
-  const later = after ? `AND (at, key) > (${value(5)}::bigint, ${value(6)})` : "";
-  // The subquery parses the array once, not for each row.
-  const text = `SELECT key, at::text AS time FROM ${alarms}
-    WHERE collection = ${value(1)} AND at <= ${value(2)}::bigint ${later}
-      AND shard = ANY ((SELECT ${value(3)}::integer[])::integer[])
-    ORDER BY at, key LIMIT ${value(4)}::bigint`;
-  const values = [collection, integer(until), `{${shards.map(integer)}}`, integer(limit)];
-  return { settings: IN_ORDER, text, values: after ? [...values, integer(after.at), after.key] : values };
+/** Rows: `place` in `queries`, and `alarms`, the JSON of its result. */
+export function dueQuery({ alarms }: StoreTables, queries: readonly DueQuery[]): Query {
+  const columns = "place text, shards integer[], at bigint, until bigint, most bigint";
+  // An array keeps the order of its subquery.
+  const text = `SELECT place, to_json(ARRAY(
+      SELECT json_build_object('key', stored.key, 'at', stored.at) FROM ${alarms} AS stored
+      WHERE stored.collection = given.collection AND (stored.at, stored.key) > (given.at, given.key)
+        AND stored.at <= given.until AND shard = ANY (given.shards)
+      ORDER BY stored.at, stored.key LIMIT given.most))::text AS alarms
+    FROM ${recordset(1, columns)}`;
+  const given = queries.map(({ after, collection, limit, shards, until }, place) => ({
+    collection,
+    key: after?.key ?? "",
+    at: after ? integer(after.at) : Number.MIN_SAFE_INTEGER - 1,
+    place,
+    shards: shards.map(integer),
+    until: integer(until),
+    most: integer(limit),
+  }));
+  return { settings: IN_ORDER, text, values: [JSON.stringify(given)] };
 }
 
 /** Rows: `key`. */

@@ -80,6 +80,16 @@ export const brokenRequests: readonly BrokenStore[] = [
     },
   ],
   [
+    "uses the shards of its first query for all",
+    "dueOfAll gives",
+    "of each query",
+    class extends MapStore {
+      override dueOfAll(queries: readonly DueQuery[]) {
+        return super.dueOfAll(queries.map((query) => ({ ...query, shards: queries[0]?.shards ?? [] })));
+      }
+    },
+  ],
+  [
     "pages by time alone",
     "pages of due list each",
     "pair of time and key",

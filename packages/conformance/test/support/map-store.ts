@@ -110,6 +110,10 @@ export class MapStore implements Store {
       .slice(0, limit);
   }
 
+  async dueOfAll(queries: readonly DueQuery[]): Promise<readonly (readonly DueAlarm[])[]> {
+    return await Promise.all(queries.map((query) => this.due(query)));
+  }
+
   async peek(ids: readonly RecordId[]): Promise<readonly (string | null)[]> {
     await this.travel();
     return ids.map((id) => this.stateOf(id));

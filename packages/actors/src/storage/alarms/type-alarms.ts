@@ -314,12 +314,13 @@ export class TypeAlarms {
   }
 
   /**
-   * Schedules a look for due alarms after a short pause, because a node gets its shards a few at a time. The pause
-   * grows with the number of types that use the store.
+   * Schedules a look for due alarms after a short pause, because a node gets its shards a few at a time. If each
+   * type needs a request of its own, the pause grows with the number of types.
    */
   #listSoon(): void {
     const { services, session } = this.#context;
-    const pauseMs = Math.min(LIST_SOON_MS * (session?.tenants.size ?? 1), LIST_AGAIN_MS);
+    const requests = session?.requests.alarms.areShared === false ? session.tenants.size : 1;
+    const pauseMs = Math.min(LIST_SOON_MS * requests, LIST_AGAIN_MS);
     this.#listing.ringBy(services.node.clock.now() + pauseMs);
   }
 

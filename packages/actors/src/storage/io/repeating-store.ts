@@ -31,7 +31,7 @@ export interface RepeatingStoreContext {
  */
 export function repeatingStore(store: Store, { clock, onRepeated, probed, stopped }: RepeatingStoreContext): Store {
   const { name } = store;
-  const [peek, read] = [store.peek?.bind(store), store.read?.bind(store)];
+  const [dueOfAll, peek, read] = [store.dueOfAll?.bind(store), store.peek?.bind(store), store.read?.bind(store)];
   const listing = { collection: probed.collection, from: probed.key, limit: 1 };
   const lost = new LostRequests(clock, (signal) => peek?.([probed], { signal }) ?? store.keys(listing, { signal }));
   stopped.addEventListener("abort", () => lost.stop());
@@ -90,6 +90,7 @@ export function repeatingStore(store: Store, { clock, onRepeated, probed, stoppe
     },
     due: (query, request) => send(() => store.due(query, request), joinReads),
     keys: (query, request) => send(() => store.keys(query, request), joinReads),
+    ...(dueOfAll && { dueOfAll: (queries, request) => send(() => dueOfAll(queries, request), joinReads) }),
     ...(peek && { peek: (ids, request) => send(() => peek(ids, request), joinReads, ids) }),
     ...(read && { read: (ids, request) => send(() => read(ids, request), joinReads, ids) }),
   };

@@ -12,6 +12,7 @@ import {
   type WriteResult,
 } from "@rollcall/core/store";
 import type { ActorRuntimeContext, StoreExplanation } from "../../kernel/index.js";
+import { AlarmPages } from "./alarm-pages.js";
 import { CommitQueue } from "./commit-queue.js";
 import { isTimeout, isTransient, type Judge, judge } from "./failed-requests.js";
 import { isEmpty, resolveFenced } from "./fenced-writes.js";
@@ -74,11 +75,7 @@ export class StoreQueue {
    * problem.
    */
   isReadOnly = false;
-  /**
-   * The latest request for due alarms, of any type. The next one waits for it. After shards have moved, all
-   * types list their alarms at once, and would otherwise leave no connection for calls.
-   */
-  lastAlarmPage: Promise<unknown> | undefined;
+  readonly alarms: AlarmPages;
   readonly refusals = { fenced: 0, tooLarge: 0, congested: 0, unreadable: 0 };
   readonly store: IdentifiedStore;
   /**
@@ -130,6 +127,7 @@ export class StoreQueue {
       hooks,
     );
     const { read } = this.store;
+    this.alarms = new AlarmPages(this.store, (request) => this.ask(request));
     const claim = async (ids: readonly RecordId[], maxBytes: number, guardOf?: ClaimRequest["guardOf"]) => {
       const fencing = guardOf && this.#creations.fence(ids);
       if (fencing !== undefined) await this.ask(() => fencing);
@@ -406,6 +404,7 @@ function guarded(store: Store, { clock }: Pick<ActorRuntimeContext, "clock">): S
     commit: (writes, request) => store.commit(writes, request),
     due: (query, request) => store.due(query, request),
     keys: (query, request) => store.keys(query, request),
+    dueOfAll: store.dueOfAll?.bind(store),
     peek: store.peek?.bind(store),
     read: store.read?.bind(store),
   });

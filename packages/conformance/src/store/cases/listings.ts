@@ -68,6 +68,40 @@ export const due = group("due", (it) => {
     const keys = (await pagesOfDue(store, 1, TRICKY.length)).map(({ key }) => key);
     same(keys.toSorted(), TRICKY.toSorted(), "the pages of due", "sort and compare keys in the same way");
   });
+
+  it("dueOfAll gives each query its own page, in the order of the queries", ["dueOfAll"], async (context) => {
+    const store = await context.create();
+    const collections = numbered(64)
+      .map((name) => `shop/type-${name}`)
+      .toReversed();
+    // Each fifth collection has no alarm.
+    const inUse = collections.filter((_, index) => index % 5 > 0);
+    const alarms = ["d", "c", "b", "a"].map((key, shard) => alarmAt(key, AT + (shard >> 1), shard));
+    await put(
+      store,
+      ...inUse.flatMap((collection) =>
+        alarms.map((alarm) => ({ ...alarm, collection, key: `${alarm.key} ${collection}` })),
+      ),
+    );
+    const queries = collections.map((collection, index) => ({
+      collection,
+      shards: [0, 1, 2, 3].slice(index % 3),
+      until: AT + (index % 2),
+      limit: 1 + (index % 7),
+    }));
+    const expected: DueAlarm[][] = [];
+    for (const query of queries) expected.push(await dueOf(store, query));
+    for (const count of [64, 3, 1]) {
+      const pages = await store.dueOfAll?.(queries.slice(0, count));
+      const found = pages?.map((page) => page.map(({ at, key }) => ({ key, at })));
+      same(
+        found,
+        expected.slice(0, count),
+        "dueOfAll",
+        "apply the shards, the time and the limit of each query to its page alone",
+      );
+    }
+  });
 });
 
 /** How a node finds the records that no actor has loaded. */

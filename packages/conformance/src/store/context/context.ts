@@ -42,7 +42,7 @@ export class StoreContext {
   async lack(need: StoreCapability): Promise<string | undefined> {
     if (need === "door" || need === "restart" || need === "handles") return undefined;
     if (need === "snapshot") return await this.#lackOfSnapshots();
-    if (need === "peek" || need === "read" || need === "collections") {
+    if (need === "dueOfAll" || need === "peek" || need === "read" || need === "collections") {
       return typeof (await this.create())[need] === "function" ? undefined : `the store has no ${need}()`;
     }
     return typeof this.backend[need] === "function" ? undefined : `the fixture has no ${need}()`;

@@ -8,6 +8,7 @@ type Awaitable<T> = T | PromiseLike<T>;
 export const STORE_CAPABILITIES = Object.freeze({
   door: "each store reaches the database through a door of its own, such as a faultProxy()",
   restart: "the fixture has restart()",
+  dueOfAll: "the store has dueOfAll()",
   peek: "the store has peek(). The suite finds that out itself",
   read: "the store has read(). The suite finds out this and the next eight itself",
   collections: "the store has collections()",

@@ -92,6 +92,7 @@ const highest = (marks: readonly Mark[]): Mark =>
  */
 export class IdentifiedStore implements Store {
   readonly name: string;
+  readonly dueOfAll?: NonNullable<Store["dueOfAll"]>;
   readonly peek?: NonNullable<Store["peek"]>;
   readonly read?: NonNullable<Store["read"]>;
   /** The identity of the database that this node uses. Undefined until the store has responded. */
@@ -156,7 +157,8 @@ export class IdentifiedStore implements Store {
     node: Pick<ActorRuntimeContext, "clock" | "logger" | "random" | "self">,
     hooks: IdentityHooks,
   ) {
-    const { peek, read } = store;
+    const { dueOfAll, peek, read } = store;
+    if (dueOfAll) this.dueOfAll = (queries, request) => this.#listed(dueOfAll.call(store, queries, request), request);
     this.onDoubt = hooks.onDoubt;
     this.isAwaited = hooks.isAwaited;
     this.#onRefusal = hooks.onRefusal;
@@ -213,7 +215,11 @@ export class IdentifiedStore implements Store {
   }
 
   async due(query: DueQuery, request?: StoreRequest): Promise<readonly DueAlarm[]> {
-    const alarms = await this.#watched(this.#store.due(query, request));
+    return await this.#listed(this.#store.due(query, request), request);
+  }
+
+  async #listed<Alarms>(listing: Promise<Alarms>, request: StoreRequest | undefined): Promise<Alarms> {
+    const alarms = await this.#watched(listing);
     if (!this.#isFresh()) await this.verify(request);
     return alarms;
   }

@@ -18,6 +18,7 @@ export function forOneService(context: AdmissionContext): Store {
     commit: gated(store.commit),
     due: gated(store.due),
     keys: gated(store.keys),
+    ...(store.dueOfAll && { dueOfAll: gated(store.dueOfAll) }),
     ...(store.peek && { peek: gated(store.peek) }),
     ...(store.read && { read: gated(store.read) }),
     ...(store.collections && { collections: gated(store.collections) }),
