@@ -1,10 +1,13 @@
 import { readFile } from "node:fs/promises";
-import { get, type IncomingMessage } from "node:http";
+import type { IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
 import type { AddressHints } from "@rollcall/core";
 import { describeThrown } from "@rollcall/core/adapter";
 import { failure } from "./failures.js";
 import { limited } from "./response-limit.js";
+
+// An import of this module would also load the WebSocket client of Node.js, which slows the start.
+const { get } = process.getBuiltinModule("node:http");
 
 interface PortMapping {
   readonly ContainerPort?: number;

@@ -1,10 +1,13 @@
 import { setMaxListeners } from "node:events";
-import { type ClientRequest, Agent as HttpAgent, type IncomingMessage } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { shownUrl } from "@rollcall/core/adapter";
 import Consul from "consul";
 import { MAX_RESPONSE_MIB, RESPONSE_TOO_LARGE } from "./failures.js";
 import type { CheckedOptions, ConsulClient } from "./options.js";
 import { TlsAgent } from "./tls-agent.js";
+
+// An import of this module would also load the WebSocket client of Node.js, which slows the start.
+const { Agent: HttpAgent } = process.getBuiltinModule("node:http");
 
 /** The client for one agent or server. */
 export interface Connection {

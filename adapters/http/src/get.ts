@@ -1,9 +1,12 @@
 import { once } from "node:events";
-import { get as getHttp, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { get as getHttps, type RequestOptions } from "node:https";
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { limitedBody } from "@rollcall/core/adapter";
+
+// An import of this module would also load the WebSocket client of Node.js, which slows the start.
+const { get: getHttp } = process.getBuiltinModule("node:http");
 
 /** A response of any status. */
 export interface Reply {

@@ -1,8 +1,11 @@
-import { type ClientRequest, Agent as HttpAgent, request as httpRequest, type IncomingMessage } from "node:http";
+import type { ClientRequest, IncomingMessage } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { type Clock, DiscoveryError, type Timer } from "@rollcall/core";
 import { scheduleTimeout, tlsOptions } from "@rollcall/core/adapter";
 import { type Asked, connectionTrouble } from "./failures.js";
+
+// An import of this module would also load the WebSocket client of Node.js, which slows the start.
+const { Agent: HttpAgent, request: httpRequest } = process.getBuiltinModule("node:http");
 
 /** Idle time after which the system sends TCP keep-alive probes, in milliseconds. */
 const KEEP_ALIVE_MS = 10_000;
