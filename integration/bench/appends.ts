@@ -20,6 +20,7 @@ await benchmark(OPTIONS, async ({ rounds }) => {
     "150 bytes": [own, "note/short"],
     "1 kB": [own, "append/long"],
     "pg, 1 kB": [plain, "append/long"],
+    "a value of 1 kB": [own, "set/value"],
     "a small value": [own, "add/small"],
   };
   const measure = async ([port, path]: [number, string]) => {
@@ -31,6 +32,7 @@ await benchmark(OPTIONS, async ({ rounds }) => {
   const speed = (name: string) => result.ratio("pg, 1 kB", name, "ms");
   result.print("one caller", { ms: "ms", "× the rate of pg": speed, "kB of WAL": "kB" });
   verdicts.atLeast(`1 kB (rounds: ${spread(result.ratios("pg, 1 kB", "1 kB", "ms"))})`, speed("1 kB"), 0.65, "×");
+  verdicts.aim("1 kB", result.ratio("1 kB", "a value of 1 kB", "ms"), 1.15, " × the time of a value of 1 kB");
   verdicts.atMost("1 kB, WAL", result.median("1 kB", "kB"), 6, " kB");
   verdicts.atMost("150 bytes, WAL", result.median("150 bytes", "kB"), 3, " kB");
 });

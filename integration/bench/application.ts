@@ -37,7 +37,7 @@ const OPTIONS = {
   after: number("seconds of load after a deploy", { usual: 10, quick: 1, least: 0 }),
   idle: number("seconds without requests in together", { usual: 5, quick: 1 }),
   seconds: number("of load in life, and up to 60 for each size in rest", { usual: 120, quick: 5 }),
-  checks: number("of idle entities, each 10 s", { usual: 4, quick: 1 }),
+  checks: number("of idle entities, each 10 s", { usual: 12, quick: 1 }),
   live: number("running keys of all nodes in spares", { usual: 100_000, quick: 3_000 }),
   running: numbers("keys of each node in leave", { usual: [0, 3_000, 9_000], quick: [300], least: 0 }),
   quick: flag("one round with short phases, a low rate and few keys"),

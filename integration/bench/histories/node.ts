@@ -12,11 +12,16 @@ import { serve } from "../peers/serve.ts";
 /** It does not compress. */
 const message = (bytes: number) => randomBytes(bytes / 2).toString("hex");
 
-class Room extends DistributedActor.with("add", "append", "note", "fill", "keep", "length", "last") {
+class Room extends DistributedActor.with("add", "set", "append", "note", "fill", "keep", "length", "last") {
   add(): number {
     const count = (this.context.storage.get<number>("count") ?? 0) + 1;
     this.context.storage.set("count", count);
     return count;
+  }
+
+  set(): number {
+    this.context.storage.set("message", message(1_000));
+    return 1;
   }
 
   append(): number {

@@ -38,12 +38,16 @@ export async function idleChecks(options: Options): Promise<void> {
     phases.measure(name, () => traffic.load(evenWorkload(keys), rate, () => pause(ms)));
   await loaded("warming", FIRST_STOPS_MS - CHECK_MS / 2);
   const { samples } = await loaded("checks", checks * CHECK_MS);
-  const moments = (await fleet.moments()).flatMap(({ hostedAt }) =>
-    Array.from({ length: checks + 1 }, (_, at) => hostedAt + FIRST_STOPS_MS + at * CHECK_MS),
-  );
-  const isNear = (sample: Sample) => moments.some((at) => isAround(sample, at, AROUND.check));
+  const moments = await fleet.moments();
+  const isNearCheck = (check: number) => (sample: Sample) =>
+    moments.some(({ hostedAt }) => isAround(sample, hostedAt + FIRST_STOPS_MS + check * CHECK_MS, AROUND.check));
+  const tests = Array.from({ length: checks }, (_, check) => isNearCheck(check));
+  const isNear = (sample: Sample) => tests.some((test) => test(sample));
   const [near, others] = [samples.filter(isNear), samples.filter((sample) => !isNear(sample))];
   printLatencies("idle checks", { "around a check": near, "the other seconds": others });
+  console.log(
+    `The p99 of each check, in ms: ${tests.map((test) => p99Of(samples.filter(test)).toFixed(0)).join(", ")}`,
+  );
   judgeFailures("idle checks", phases.all);
   verdicts.atMost("p99 around a check", p99Of(near) / p99Of(others), 2, " × that of the other seconds");
 }
