@@ -87,7 +87,7 @@ export function dueQuery({ alarms }: StoreTables, queries: readonly DueQuery[]):
     key: after?.key ?? "",
     at: after ? integer(after.at) : Number.MIN_SAFE_INTEGER - 1,
     place,
-    shards: shards.map(integer),
+    shards,
     until: integer(until),
     most: integer(limit),
   }));

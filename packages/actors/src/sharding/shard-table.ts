@@ -32,15 +32,7 @@ export class ShardTable {
     this.#onCopy = onCopy;
     this.byNumber = numbers.map((number) => shared ?? new Shard(host, number));
     this.distinct = new Set(this.byNumber);
-    this.#timer = new DeadlineTimer(host.services.node.clock, (now) => {
-      host.type.choices();
-      // Review the unused shards first, so that `LockInheritance` forgets which nodes claimed them long ago. That list
-      // would keep shards from being merged that are otherwise alike.
-      host.reviewShards([...this.distinct].filter(({ isBlank }) => isBlank));
-      this.#merge();
-      const mayChange = (shard: Shard) => shard.restingState() === undefined || shard.inheritance?.isSteady === false;
-      if ([...this.distinct].some(mayChange)) this.#timer.ringBy(now + MERGE.afterMs);
-    });
+    this.#timer = new DeadlineTimer(host.services.node.clock, () => host.inBackground(() => this.#tidy()));
   }
 
   /** Returns an object that stands only for this shard. Splits it off a shared object if necessary. */
@@ -85,6 +77,17 @@ export class ShardTable {
 
   stop(): void {
     this.#timer.stop();
+  }
+
+  #tidy(): void {
+    const host = this.#host;
+    host.type.choices();
+    // Review the unused shards first, so that `LockInheritance` forgets which nodes claimed them long ago. That list
+    // would keep shards from being merged that are otherwise alike.
+    host.reviewShards([...this.distinct].filter(({ isBlank }) => isBlank));
+    this.#merge();
+    const mayChange = (shard: Shard) => shard.restingState() === undefined || shard.inheritance?.isSteady === false;
+    if ([...this.distinct].some(mayChange)) this.#timer.ringBy(host.services.node.clock.now() + MERGE.afterMs);
   }
 
   /**

@@ -17,5 +17,5 @@ it("logs a step that throws, and runs the later ones", async () => {
   steps.add({}, () => done.push("later"));
   await world.clock.advance(100);
   expect(done).toEqual(["queued", "later"]);
-  expect(logged).toHaveBeenCalledExactlyOnceWith({ err }, "a step of a move has failed");
+  expect(logged).toHaveBeenCalledExactlyOnceWith({ err }, "a step in the background has failed");
 });

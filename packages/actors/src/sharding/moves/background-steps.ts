@@ -20,7 +20,7 @@ declare module "../../kernel/index.js" {
 }
 
 /**
- * Runs the steps of moves that no call waits for, such as the stop of a shard, one at a time. The actors of a node
+ * Runs the steps that no call waits for, such as the stop of a shard that moves, one at a time. The actors of a node
  * start and stop in one queue, and only one such step is in that queue at a time. So a call waits for the actors of one
  * step, and not for thousands.
  */
@@ -57,7 +57,7 @@ export class BackgroundSteps {
       try {
         act();
       } catch (err) {
-        logger.error({ err }, "a step of a move has failed");
+        logger.error({ err }, "a step in the background has failed");
       }
     }
     this.#isRunning = false;
