@@ -13,8 +13,8 @@ const SAMPLE = 4_000;
 const STEP = 10_000;
 const TYPES = 30;
 const SHARDS = 1_024;
-/** A node keeps the shards of a stopped type for up to a minute. */
-const FORGETS_MS = 70_000;
+/** A node keeps unused locks, and the shards of a stopped type, for up to a minute and a half. */
+const FORGETS_MS = 95_000;
 
 /** Compares what `maxLiveBytes` counts for an entity with the growth of the heap. */
 export async function measureFootprints(url: string): Promise<void> {
@@ -50,8 +50,10 @@ export async function measureTypes(url: string): Promise<void> {
   for (const kind of ["workers", "entities"] as const) {
     await call.hostTypes(kind, [kind]);
     const names = Array.from({ length: TYPES }, (_, at) => `${kind}-${at}`);
-    const hosted = await growthOf(() => call.hostTypes(kind, names));
+    const started = await growthOf(() => call.hostTypes(kind, names));
+    const hosted = started + (await growthOf(() => sleep(kind === "workers" ? FORGETS_MS : 0)));
     const stopped = await growthOf(() => call.stopTypes(kind, names).then(() => sleep(FORGETS_MS)));
+    if (kind === "workers") table.row("a type of workers that has just loaded its keys", [started / TYPES]);
     table.row(`a type of ${kind} without keys`, [hosted / TYPES]);
     table.row(`a type of ${kind} after its stop`, [(hosted + stopped) / TYPES]);
   }

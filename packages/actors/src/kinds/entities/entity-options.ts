@@ -74,7 +74,10 @@ export interface EntitySpec<Class extends ActorClass>
     OwnershipLimits,
     HostStorageOptions {
   readonly actor: Class;
-  /** Time without a call after which an entity is passivated, in milliseconds. Default 120,000. */
+  /**
+   * Time without a call after which an entity is passivated, in milliseconds. The stop can take half as long again,
+   * because the node spreads the stops of many entities. Default 120,000.
+   */
   readonly idleMs?: number | undefined;
   /**
    * Time after which the state of a passivated entity is deleted, in milliseconds. Default: it is kept.
