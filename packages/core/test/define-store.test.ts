@@ -129,3 +129,21 @@ describe("a snapshot of defineStore", () => {
     expect({ ...storeWith({ snapshot: never }).store }.snapshot).toBeUndefined();
   });
 });
+
+describe("the methods that do the work of another one", () => {
+  const none = () => [];
+  const methods = { claim: none, commit: none, due: none, dueOfAll: none, keys: none, read: none };
+  const store = defineStore({ name: "wrapped", ...methods, snapshot: () => undefined });
+
+  it("are missing in a wrapper that has replaced the other method", () => {
+    const own = { due: none, read: none };
+    expect([typeof store.dueOfAll, typeof store.snapshot]).toEqual(["function", "function"]);
+    for (const wrapper of [{ ...store, ...own }, Object.assign(Object.create(store), own)])
+      expect([wrapper.dueOfAll, wrapper.snapshot]).toEqual([undefined, undefined]);
+  });
+
+  it("can be wrapped by a proxy", async () => {
+    const traced = new Proxy(store, { get: (target, name) => Reflect.get(target, name).bind(target) });
+    expect(await traced.dueOfAll?.([])).toEqual([]);
+  });
+});

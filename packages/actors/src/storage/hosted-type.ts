@@ -25,6 +25,8 @@ export interface HostedType extends AlarmedType {
 }
 
 export interface HostedShard extends AlarmedShard {
+  /** Whether the shard has no actor, state or call. */
+  readonly isBlank: boolean;
   readonly runs: boolean;
   readonly keepsSingleton?: boolean;
   readonly inheritance?: { readonly needsLock: boolean } | undefined;

@@ -50,8 +50,8 @@ export class TypeLocks implements Tenant {
     return this.#group.shards.map(({ isOpen }, number) => (isOpen ? number : -1)).filter((number) => number >= 0);
   }
 
-  hasActors(shard: number): boolean {
-    return (this.#group.shards[shard]?.activations.size ?? 0) > 0;
+  isInUse(shard: number): boolean {
+    return this.#group.shards[shard]?.isBlank === false;
   }
 
   lost(shard: number): void {

@@ -127,6 +127,13 @@ describe("the alarms of a node that leaves", () => {
     expect(await latestInTrips(types)).toBeLessThanOrEqual(10);
   });
 
+  it("are listed one type at a time after a shared request has failed, so that one slow type delays no other", async () => {
+    let attempts = 0;
+    const dueOfAll = () => Promise.reject(new Error(`attempt ${++attempts} was too slow`));
+    expect(await latestInTrips(30, (store) => ({ ...store, dueOfAll }))).toBeLessThan(45);
+    expect(attempts).toBe(2);
+  });
+
   it("are listed one type at a time by a store without dueOfAll", async () => {
     const inFlight = new Map<Store, number>();
     let most = 0;
@@ -143,12 +150,35 @@ describe("the alarms of a node that leaves", () => {
   });
 });
 
+it("a type with many alarms lists them with one request each time", async () => {
+  await using world = new World();
+  const accountOf = await world.host(await world.start(), 1);
+  const from = world.clock.wallTime();
+  await world.all(700, (account) => accountOf(account).remind(from + 100 * account));
+  await world.clock.advance(10_000);
+  const before = world.store.requests.due;
+  await world.clock.advance(50_000);
+  expect(world.store.requests.due - before).toBe(10);
+});
+
 describe("a type of stored workers", () => {
+  const LOCKS = { collection: "simulated/$/slots", from: "", limit: 2_000 };
+
   class Idle extends DistributedActor.with() {
     async run(signal: AbortSignal): Promise<void> {
       await aborted(signal);
     }
   }
+
+  it("keeps its locks once keys are added often, so that an add waits for none", async () => {
+    await using world = new World();
+    const type = workers(await world.start()).host("idle", { actor: Idle, store: true });
+    await world.clock.settle(type.add("first"));
+    await world.clock.advance(100_000);
+    for (const key of keysUpTo(8)) await world.clock.settle(type.add(key));
+    await world.clock.advance(100_000);
+    expect(await world.clock.settle(world.store.connect().keys(LOCKS))).toHaveLength(1_024);
+  });
 
   it("keeps an object and a lock only for the shards that have keys, and lists its keys with few calls", async () => {
     await using world = new World();
@@ -156,12 +186,11 @@ describe("a type of stored workers", () => {
     const system = await world.start();
     const type = workers(system).host("idle", { actor: Idle, store: true });
     const group = hosted.mock.results[0]?.value as ShardGroup;
-    const query = { collection: "simulated/$/slots", from: "", limit: 2_000 };
     const used = async () => {
       await world.clock.advance(100_000);
       return {
         objects: new Set(group.shards).size,
-        locks: (await world.clock.settle(world.store.connect().keys(query))).length,
+        locks: (await world.clock.settle(world.store.connect().keys(LOCKS))).length,
       };
     };
     await world.clock.settle(Promise.all([type.add("a"), type.add("b")]));

@@ -1,8 +1,16 @@
+import type { Clock } from "@rollcall/core";
 import { detached } from "@rollcall/core/internal";
 import type { DueAlarm, DueQuery, Store, StoreRequest } from "@rollcall/core/store";
 
 /** The most queries in one request. See `Store.dueOfAll`. */
 const MAX_QUERIES = 64;
+/** Only first pages of up to so many alarms share a request. */
+export const SHORT_PAGE = 32;
+/**
+ * After a shared request has failed, each query gets a request of its own for this long, in milliseconds. One slow or
+ * failing collection would otherwise delay the alarms of all types.
+ */
+const ALONE_MS = 60_000;
 
 /** Makes one request to the store. */
 type Ask = <Result>(request: (store: Store, request: StoreRequest) => Promise<Result>) => Promise<Result>;
@@ -27,15 +35,22 @@ interface Waiting extends PromiseWithResolvers<AlarmPage> {
  * that, so that an alarm is no later with thirty types than with one.
  */
 export class AlarmPages {
-  /** Whether the first pages of all types share a request. */
-  readonly areShared: boolean;
+  readonly #store: Store;
+  readonly #clock: Clock;
   readonly #ask: Ask;
   #waiting: Waiting[] = [];
   #isReading = false;
+  #sharesFrom = -Infinity;
 
-  constructor(store: Store, ask: Ask) {
-    this.areShared = store.dueOfAll !== undefined;
+  constructor(store: Store, clock: Clock, ask: Ask) {
+    this.#store = store;
+    this.#clock = clock;
     this.#ask = ask;
+  }
+
+  /** Whether the short first pages of all types share a request. */
+  get areShared(): boolean {
+    return this.#store.dueOfAll !== undefined && this.#clock.now() >= this.#sharesFrom;
   }
 
   /** Rejects if the request fails. Without shards, or after an abort, the page is empty. */
@@ -51,14 +66,17 @@ export class AlarmPages {
     while (this.#waiting.length > 0) {
       const next = this.#takeNext();
       await this.#request(next).catch((error: unknown) => {
-        for (const { reject } of next) reject(error);
+        if (next.length === 1) return next[0]?.reject(error);
+        this.#sharesFrom = this.#clock.now() + ALONE_MS;
+        this.#waiting.unshift(...next);
       });
     }
     this.#isReading = false;
   }
 
   #takeNext(): Waiting[] {
-    const mayShare = ({ query }: Waiting) => this.areShared && query.after === undefined;
+    const { areShared } = this;
+    const mayShare = ({ query }: Waiting) => areShared && query.after === undefined && query.limit <= SHORT_PAGE;
     const [oldest] = this.#waiting as [Waiting];
     const next = mayShare(oldest) ? this.#waiting.filter(mayShare).slice(0, MAX_QUERIES) : [oldest];
     this.#waiting = this.#waiting.filter((each) => !next.includes(each));

@@ -127,7 +127,7 @@ export class StoreQueue {
       hooks,
     );
     const { read } = this.store;
-    this.alarms = new AlarmPages(this.store, (request) => this.ask(request));
+    this.alarms = new AlarmPages(this.store, clock, (request) => this.ask(request));
     const claim = async (ids: readonly RecordId[], maxBytes: number, guardOf?: ClaimRequest["guardOf"]) => {
       const fencing = guardOf && this.#creations.fence(ids);
       if (fencing !== undefined) await this.ask(() => fencing);

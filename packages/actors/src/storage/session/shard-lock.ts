@@ -43,8 +43,8 @@ export interface Tenant {
   demand(shard: number): "call" | "start" | "alarm";
   /** The shards in which a call could start an actor on this node now. Only these shards are locked in advance. */
   openShards?(): readonly number[];
-  /** Whether an actor of the shard runs or starts. Only the wait of an actor is a reason to lock shards in advance. */
-  hasActors?(shard: number): boolean;
+  /** Whether the shard has an actor or a call. Only their waits are a reason to lock shards in advance. */
+  isInUse?(shard: number): boolean;
   /**
    * Tells the type, singleton or job that this node has lost the lock of a shard, because its tenure has ended. The
    * actors of the shard can send nothing any more.

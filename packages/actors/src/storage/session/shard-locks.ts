@@ -132,7 +132,7 @@ export class ShardLocks {
    */
   async enter(tenant: Tenant, shard: number, onWrite?: (write: LockWrite) => void): Promise<Term> {
     const lock = this.#lockOf(tenant, shard);
-    const isMiss = lock.phase === "free" && tenant.hasActors?.(shard) === true;
+    const isMiss = lock.phase === "free" && tenant.isInUse?.(shard) === true;
     const entering = lock.enter(tenant);
     if (onWrite !== undefined) lock.onWrite(onWrite);
     if (isMiss && !this.#context.mayHaveRival()) this.#ahead.missed(tenant, this.#context.types());
