@@ -201,6 +201,31 @@ describe.skipIf(chromium === undefined)("the page of rollcall demo rooms", () =>
     await expect.poll(() => written(page)).toEqual(["Ada one"]);
   });
 
+  it("opens a room although a message arrives while its link is pressed", async () => {
+    const { fill, page } = await openChat();
+    await page.locator('#processes a:not([href="#lobby"])').first().click();
+    const count = page.locator('a[href="#lobby"] .count');
+    await count.hover();
+    await page.mouse.down();
+    const before = await count.textContent();
+    await fill(1);
+    await expect.poll(() => count.textContent()).not.toBe(before);
+    await page.mouse.up();
+    await expect.poll(() => page.locator("#room").textContent(), { timeout: 5_000 }).toBe("lobby");
+  });
+
+  it("leaves the text where it is while a visitor reads older messages of a full room", async () => {
+    const { fill, page } = await openChat();
+    await fill(110);
+    await expect.poll(() => written(page)).toContain("Bo 109");
+    const read = page.locator("#messages li").filter({ hasText: /^Bo 60$/ });
+    await read.scrollIntoViewIfNeeded();
+    const { y } = (await read.boundingBox()) ?? {};
+    await fill(5);
+    await expect.poll(async () => (await written(page)).at(-1)).toBe("Bo 4");
+    expect((await read.boundingBox())?.y).toBeCloseTo(Number(y), -1);
+  });
+
   it("works in a browser that forbids storage", async () => {
     const { faults, page } = await openChat();
     await page.addInitScript(`Object.defineProperty(window, "sessionStorage", {

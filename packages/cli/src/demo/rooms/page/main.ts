@@ -60,7 +60,6 @@ async function poll(): Promise<never> {
   for (;;) {
     const { body, status } = await request("state");
     const latest = status === 200 ? body : "";
-    // Drawing the page again ends a selection of text.
     if (latest !== shown) {
       if (latest === "") servedBy = undefined;
       else learn(JSON.parse(latest) as ChatState);
@@ -162,14 +161,20 @@ function isInRoom({ message, room, total = Infinity }: OwnMessage): boolean {
 function showProcesses(): void {
   // The page cannot tell whether a process, the network or the browser is at fault.
   const at = servedBy ? ["This page is served by process ", badge(servedBy)] : ["No connection. Trying again…"];
-  byId("connection").replaceChildren(...at);
+  update(byId("connection"), ...at);
   const focused = document.activeElement?.getAttribute("href");
-  byId("processes").replaceChildren(
+  update(
+    byId("processes"),
     ...processes.map((name) => {
       const rooms = [...states.values()].filter(({ room }) => homes.get(room) === name);
       rooms.sort((one, other) => (one.room < other.room ? -1 : 1));
       const list = rooms.length > 0 ? element("ul", {}, ...rooms.map(link)) : element("p", {}, "no rooms now");
-      return element("section", { "data-process": name }, element("h2", {}, "Process ", badge(name)), list);
+      return element(
+        "section",
+        { "data-key": name, "data-process": name },
+        element("h2", {}, "Process ", badge(name)),
+        list,
+      );
     }),
   );
   if (focused) document.querySelector<HTMLElement>(`a[href="${CSS.escape(focused)}"]`)?.focus();
@@ -180,13 +185,10 @@ function showRoom(): void {
   const isUnknown = states.size > 0 && !states.has(room);
   const { home, messages = [] } = states.get(room) ?? {};
   const away = isUnknown ? "Choose a room above." : homes.has(room) ? "moving…" : "opening…";
-  byId("room").replaceChildren(isUnknown ? "No such room" : room);
-  byId("home").replaceChildren(...(home === undefined ? [away] : ["lives in process ", badge(home)]));
+  update(byId("room"), isUnknown ? "No such room" : room);
+  update(byId("home"), ...(home === undefined ? [away] : ["lives in process ", badge(home)]));
   byId<HTMLButtonElement>("send").disabled = isUnknown;
-  log.replaceChildren(
-    ...messages.map((message) => line(message)),
-    ...outbox.filter((own) => own.room === room).map(ownLine),
-  );
+  update(log, ...messages.map((message) => line(message)), ...outbox.filter((own) => own.room === room).map(ownLine));
 }
 
 function ownLine({ message, refusal }: OwnMessage): HTMLElement {
@@ -198,11 +200,15 @@ function link({ home, room, total }: RoomState): HTMLElement {
   const state = home === undefined ? "moving" : undefined;
   const here = room === currentRoom() ? "page" : undefined;
   const count = element("span", { class: "count" }, home === undefined ? "moving…" : String(total));
-  return element("li", {}, element("a", { href: `#${room}`, class: state, "aria-current": here }, `${room} `, count));
+  return element(
+    "li",
+    { "data-key": room },
+    element("a", { href: `#${room}`, class: state, "aria-current": here }, `${room} `, count),
+  );
 }
 
-function line({ author: from, text }: ChatMessage, state?: string): HTMLElement {
-  return element("li", { class: state }, element("b", {}, from), ` ${text}`);
+function line({ author: from, id, text }: ChatMessage, state?: string): HTMLElement {
+  return element("li", { class: state, "data-key": id }, element("b", {}, from), ` ${text}`);
 }
 
 function badge(name: string): HTMLElement {
@@ -219,6 +225,34 @@ function element(
   for (const [key, value] of Object.entries(attributes)) if (value !== undefined) made.setAttribute(key, value);
   made.append(...children);
   return made;
+}
+
+/**
+ * Gives an element these children, but keeps those that it has already, by their `data-key` or else by their place. A
+ * browser loses a click if the pressed element is replaced, and the reader's place if the text in view is.
+ */
+function update(parent: Element, ...children: readonly (Node | string)[]): void {
+  const keyOf = (node: Node, at: number) =>
+    (node instanceof HTMLElement && node.dataset.key) || `${node.nodeName} ${at}`;
+  const old = new Map([...parent.childNodes].map((node, at) => [keyOf(node, at), node]));
+  const next = [...element("div", {}, ...children).childNodes].map((node, at) =>
+    changed(old.get(keyOf(node, at)), node),
+  );
+  for (const node of [...parent.childNodes]) if (!next.includes(node)) node.remove();
+  for (const [at, node] of next.entries()) {
+    if (parent.childNodes[at] !== node) parent.insertBefore(node, parent.childNodes[at] ?? null);
+  }
+}
+
+/** Returns `old`, made equal to `wanted`. Without `old`, returns `wanted`. */
+function changed(old: ChildNode | undefined, wanted: ChildNode): ChildNode {
+  if (old === undefined || old.isEqualNode(wanted)) return old ?? wanted;
+  if (old instanceof Element && wanted instanceof Element) {
+    for (const name of old.getAttributeNames()) if (!wanted.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name, value } of wanted.attributes) old.setAttribute(name, value);
+    update(old, ...wanted.childNodes);
+  } else old.nodeValue = wanted.nodeValue;
+  return old;
 }
 
 function byId<Type extends HTMLElement>(id: string): Type {
