@@ -114,8 +114,13 @@ export interface LoadFigures {
   readonly containerBytes?: number;
 }
 
-/** A member that has gone without leaving. It has `load` if it was strained shortly before. */
-export type LossReport = NonNullable<ClusterExplanation["losses"]>[number] & { readonly load?: LoadFigures };
+/** A member that has gone without leaving. */
+export type LossReport = NonNullable<ClusterExplanation["losses"]>[number] & {
+  /** When a witness first missed it, in milliseconds since 1970. Unlike `agoMs`, it does not drift when it is passed on. */
+  readonly at?: number;
+  /** Present if it was strained shortly before. */
+  readonly load?: LoadFigures;
+};
 
 /** Where other machines reach the management of a node, at the node's host. */
 export interface ManagementPlace {

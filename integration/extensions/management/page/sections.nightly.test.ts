@@ -202,7 +202,9 @@ describe.skipIf(cannotRun)("the page, after a member was removed and then the fo
     expect(await finding(page, "SINGLETON_NOT_RUNNING").allInnerTexts()).toEqual([
       expect.stringMatching(/are suspended on .*The singletons invoices, /s),
     ]);
-    expect(await row(page, "Singletons", "invoices")).toMatch(/:7337 may be cut off|its hosts have suspended/);
+    expect(await row(page, "Singletons", "invoices")).toMatch(
+      /:7337 has no confirmation from SQLite|its hosts have suspended/,
+    );
   });
 });
 

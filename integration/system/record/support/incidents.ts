@@ -69,7 +69,7 @@ export const INCIDENTS = {
     await platform.isolate([1]);
     const next = platform.start(2);
     const ms = await msUntilServed(next);
-    await expect(old.ask("read", "key")).rejects.toThrow("may be cut off");
+    await expect(old.ask("read", "key")).rejects.toThrow(/may be cut off|no confirmation from its backend/);
     await platform.site.heal();
     await old.exited;
     if (hasStore) expect(await next.ask("read", "key")).toBe(2);

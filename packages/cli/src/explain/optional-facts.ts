@@ -24,8 +24,11 @@ export function optionalFacts(
     const problems = [lost ?? [], shared ? `${shared.code}: ${shared.message}` : [], columns(rows)].flat();
     facts.push(["address", `${advertised}, because ${because}${listens}`, problems]);
   }
-  if (backend?.roundTripMs !== undefined) {
-    facts.push(["backend", `${excerpt(backend.name)}; a round trip takes ${backend.roundTripMs.toFixed(1)} ms`]);
+  if (backend?.failingForMs !== undefined) {
+    facts.push(["backend", `${excerpt(backend.name)}; it has not responded for ${seconds(backend.failingForMs)}`]);
+  } else if (backend?.roundTripMs !== undefined) {
+    const age = backend.measuredAgoMs === undefined ? "" : `, as measured ${seconds(backend.measuredAgoMs)} ago`;
+    facts.push(["backend", `${excerpt(backend.name)}; a round trip takes ${backend.roundTripMs.toFixed(1)} ms${age}`]);
   }
   if (actors !== undefined) {
     const singletons = actors.singletons.map((singleton) => singletonRow(singleton, (node) => called(addressOf(node))));

@@ -9,6 +9,23 @@ const READS = { least: 3, most: 8 };
 const DISTANT_MS = 50;
 /** A backend that has left the reads without a response for this long has another problem than its distance. */
 const SILENT_MS = 2_000;
+/** A node that has made no read for this long knows nothing current of its backend. Not all nodes read regularly. */
+const CURRENT_MS = 10_000;
+
+/** How the backend responds to the reads of the cluster record. All times are in milliseconds. */
+export interface BackendResponses {
+  /**
+   * How far the backend is: the shortest of this node's last eight reads. Absent until the backend has responded a few
+   * times, while it fails, and if the node reads no record.
+   */
+  readonly roundTripMs?: number;
+  /** The age of `roundTripMs`. Absent while the node reads regularly. */
+  readonly measuredAgoMs?: number;
+  /** For how long reads have failed, or had no response. Absent during the first two seconds of that. */
+  readonly failingForMs?: number;
+  /** The time since the backend has last responded again after it was failing. */
+  readonly recoveredAgoMs?: number;
+}
 
 type Details = Partial<Record<"backend" | "code" | "err" | "problem", unknown>>;
 
@@ -24,6 +41,11 @@ export class RoundTrip {
   #logger: Logger = quietLogger;
   /** When the first read after the last response was sent. */
   #awaitedSince = Infinity;
+  /** When the last read ended, and how many are in flight. */
+  #activeAt = -Infinity;
+  #reads = 0;
+  #respondedAt = -Infinity;
+  #recoveredAt: number | undefined;
   /** Whether the node has warned of a timeout before it knew the round trip. */
   #owesCause = false;
 
@@ -36,15 +58,34 @@ export class RoundTrip {
     return this.#durationsMs.length < READS.least ? undefined : Math.round(100 * Math.min(...this.#durationsMs)) / 100;
   }
 
+  /** What `explain()` says of the backend's responses. */
+  explain(): BackendResponses {
+    const { ms } = this;
+    const now = this.#clock.now();
+    const isCurrent = this.#reads > 0 || now < this.#activeAt + CURRENT_MS;
+    if (isCurrent && this.#isSilent) return { failingForMs: Math.round(now - this.#awaitedSince) };
+    return {
+      ...(ms !== undefined && { roundTripMs: ms }),
+      ...(ms !== undefined && !isCurrent && { measuredAgoMs: Math.round(now - this.#respondedAt) }),
+      ...(this.#recoveredAt !== undefined && { recoveredAgoMs: Math.round(now - this.#recoveredAt) }),
+    };
+  }
+
   /** Returns the same values, and measures their reads. */
   measuring(values: VersionedValues): VersionedValues {
     return {
       read: async (key, request) => {
         const sentAt = this.#clock.now();
         this.#awaitedSince = Math.min(this.#awaitedSince, sentAt);
-        const found = await values.read(key, request);
-        this.#responded(this.#clock.now() - sentAt);
-        return found;
+        this.#reads++;
+        try {
+          const found = await values.read(key, request);
+          this.#responded(this.#clock.now() - sentAt);
+          return found;
+        } finally {
+          this.#reads--;
+          this.#activeAt = this.#clock.now();
+        }
       },
       replace: (key, value, request) => values.replace(key, value, request),
     };
@@ -62,7 +103,13 @@ export class RoundTrip {
     return { ...logger, warn };
   }
 
+  get #isSilent(): boolean {
+    return this.#clock.now() > this.#awaitedSince + (this.ms ?? 0) + SILENT_MS;
+  }
+
   #responded(durationMs: number): void {
+    this.#respondedAt = this.#clock.now();
+    if (this.#isSilent) this.#recoveredAt = this.#respondedAt;
     this.#awaitedSince = Infinity;
     if (this.#durationsMs.push(durationMs) > READS.most) this.#durationsMs.shift();
     // Wait for all reads, because those of a starting node may have waited for a connection or a table.
@@ -81,7 +128,7 @@ export class RoundTrip {
   /** Undefined unless the distance is a likely cause of timeouts. */
   #describe(): string | undefined {
     const { ms = 0 } = this;
-    if (ms < DISTANT_MS || this.#clock.now() > this.#awaitedSince + ms + SILENT_MS) return undefined;
+    if (ms < DISTANT_MS || this.#isSilent) return undefined;
     return `the backend responds, but a request takes ${Math.round(ms)} ms, and some steps need dozens in a row. Run the nodes in its region`;
   }
 }

@@ -86,11 +86,10 @@ function reportsOf(node: RunningNode): ClusterExplanation {
 
 function explainBackend(backend: UsedBackend): NonNullable<ClusterExplanation["backend"]> {
   const { name, roundTrip, settings, turnedOff = [] } = backend;
-  const roundTripMs = roundTrip?.ms;
   return {
     name,
     settings,
     ...(turnedOff.length > 0 && { turnedOff }),
-    ...(roundTripMs !== undefined && { roundTripMs }),
+    ...roundTrip?.explain(),
   };
 }

@@ -7,7 +7,7 @@ import { causeOf } from "./recent-changes.js";
 export interface LostMember {
   /** `system@host:port#id` */
   readonly node: string;
-  /** The time since the loss was noticed, in milliseconds. */
+  /** The time since the member was first missed, in milliseconds. */
   readonly agoMs: number;
   /**
    * - `ended`: its address refused connections, or another process responded there
@@ -46,9 +46,10 @@ export class LostMembers {
     const { node, process } = change.member;
     const seen = causeOf(change, shell);
     // With a backend, a silent member can be removed before it is unreachable.
-    const cause = seen === "downed" && core.missing.get(node.id) !== undefined ? "silent" : seen;
+    const missingSince = core.missing.get(node.id)?.since;
+    const cause = seen === "downed" && missingSince !== undefined ? "silent" : seen;
     if (cause !== "ended" && cause !== "silent") return;
-    this.#add({ node: node.toString(), cause, ...(process && { process }) });
+    this.#add({ node: node.toString(), cause, ...(process && { process }) }, missingSince);
     // Loggers such as pino use `hostname` and `pid` for the process that logs.
     const details = {
       node: node.toString(),
@@ -70,8 +71,8 @@ export class LostMembers {
       .filter(({ agoMs }) => agoMs < KEPT_LOSSES.ms);
   }
 
-  #add(loss: Omit<LostMember, "agoMs">): void {
+  #add(loss: Omit<LostMember, "agoMs">, at = this.#clock.now()): void {
     const others = this.#losses.filter(({ node }) => node !== loss.node);
-    this.#losses = [{ ...loss, at: this.#clock.now() }, ...others].slice(0, KEPT_LOSSES.count);
+    this.#losses = [{ ...loss, at }, ...others].slice(0, KEPT_LOSSES.count);
   }
 }

@@ -6,6 +6,7 @@ import { firstFindings } from "./excerpts.js";
 import { failingNodesText } from "./failing-nodes.js";
 import { about, findTroubles, type TroubledKeys, troubleFinding } from "./keys.js";
 import type { RelatedFinding, Service } from "./outages.js";
+import { recoveredAgoMs } from "./recovery.js";
 import { duration, enumerate } from "./text.js";
 
 /** Calls count as failing for so long after a failure; and for longer if it was the last call. In milliseconds. */
@@ -45,7 +46,11 @@ type Failure = CallFailure & { readonly method: MethodFigures };
 export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
   const { methods } = summariseCalls(clusterReport);
   const all = methods.flatMap((method) => (method.failures ?? []).map((failure) => ({ ...failure, method })));
-  const failing = all.filter((failure) => failure.agoMs < FAILING_MS[wasLastCall(failure) ? "quiet" : "busy"]);
+  const outageEndedAgoMs = recoveredAgoMs(clusterReport) ?? Infinity;
+  const wasInOutage = ({ agoMs, code, message }: Failure) =>
+    agoMs > outageEndedAgoMs && causesOf(code, message).includes("the store");
+  const isRecent = (failure: Failure) => failure.agoMs < FAILING_MS[wasLastCall(failure) ? "quiet" : "busy"];
+  const failing = all.filter((failure) => isRecent(failure) && !wasInOutage(failure));
   const troubles = findTroubles(clusterReport);
   const ofKeys = troubles.map((trouble) => {
     const own = failing.filter((failure) => explains(trouble, failure));
@@ -91,7 +96,9 @@ function failingCalls(
   return {
     code: "CALLS_FAILING",
     severity: "warning",
-    what: `Calls to ${enumerate(names)} fail with ${code}.`,
+    what: same.some(({ agoMs }) => agoMs < FAILING_MS.busy)
+      ? `Calls to ${enumerate(names)} fail with ${code}.`
+      : `The last calls to ${enumerate(names)} failed with ${code}.`,
     todo: adviceFor(code, message),
     more: [where, shareOf(same), `The latest error: ${message}`].filter(Boolean).join(" "),
     ...(type !== undefined && key !== undefined && hasOwner && about(type, key)),

@@ -4,13 +4,16 @@ import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import { recentlyLost } from "./losses.js";
-import { checkAdvice } from "./mechanisms.js";
+import { checkAdvice, serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
+import { recoveredAgoMs } from "./recovery.js";
 import { enumerate } from "./text.js";
 
 /** A node that starts needs no attention before this time has passed. */
 const START_MS = 30_000;
+/** The longest backoff of discovery, with its jitter and the time for the attempt. */
+const NEXT_ATTEMPT_MS = 40_000;
 
 const JOIN_FAILURES: readonly string[] = ["REJECTED", "UNREACHABLE", "DISCOVERY_FAILING"];
 
@@ -44,7 +47,7 @@ export function joinFindings(clusterReport: ClusterReport): Finding[] {
 export function registryFindings(clusterReport: ClusterReport): Finding[] {
   const self = reportOf(clusterReport, clusterReport.cluster.self);
   const isNamed = self?.explanation?.join.situation.code === "DISCOVERY_FAILING" && ownFindings(self).length > 0;
-  return isNamed ? [] : registryFailures(clusterReport);
+  return isNamed ? [] : registryFailures(clusterReport).map((found) => afterOutage(found, clusterReport));
 }
 
 function ownFindings(self: NodeReport | undefined): Finding[] {
@@ -174,6 +177,19 @@ function unreached(clusterReport: ClusterReport): Finding[] {
   ];
 }
 
+/** Discovery backs off, so it learns late that the backend is back. */
+function afterOutage(found: RelatedFinding, clusterReport: ClusterReport): RelatedFinding {
+  const { name = "", settings } = clusterReport.reports[0]?.explanation?.backend ?? {};
+  if (!settings?.includes("discovery") || (recoveredAgoMs(clusterReport) ?? Infinity) > NEXT_ATTEMPT_MS) return found;
+  const what = `Discovery failed during the outage of ${serverOf(name)}, which is over.`;
+  return {
+    code: found.code,
+    severity: "notice",
+    what,
+    todo: "Nothing. The nodes try again by themselves.",
+  };
+}
+
 /** Members that cannot read the registry, or register in it. An outage causes both, and is one finding. */
 function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   const unlisted = reports.filter(({ explanation }) => {
@@ -205,7 +221,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
     {
       code: "REGISTRATION_FAILING",
       severity: "warning",
-      what: `${namesOf(unregistered)} cannot register in the registry.`,
+      what: `${namesOf(unregistered)} cannot register in ${serverOf(outage.name)}.`,
       todo: todoFor(outage.name),
       more,
       outage,

@@ -2,7 +2,7 @@ import type { LeaseExplanation } from "@rollcall/cluster";
 import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
-import { checkAdvice } from "./mechanisms.js";
+import { checkAdvice, serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { duration, enumerate } from "./text.js";
 
@@ -61,7 +61,7 @@ export function leaseOutages(clusterReport: ClusterReport): Finding[] {
       outage: { service: "leases", name },
       code: "LEASES_FAILING",
       severity: "warning",
-      what: `The registry ${excerpt(name)} gives no leases to ${enumerate(known.map(({ node }) => node).sort())}.`,
+      what: `${serverOf(name).replace(/^the /, "The ")} gives no leases to ${enumerate(known.map(({ node }) => node).sort())}.`,
       todo: `${checkAdvice(name)} Until then, work that needs a lease or a fence waits.`,
       more: excerpt(known.map(problemOf)[0] ?? "", MAX_MESSAGE),
     }),

@@ -2,7 +2,7 @@ import { addressOf } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { type Cause, causeOf, historyOf, type PastChange } from "./history.js";
 import { findRefused } from "./outsiders.js";
-import { withProcesses } from "./processes.js";
+import { missedAt, withProcesses } from "./processes.js";
 import { recentLosses } from "./recent-losses.js";
 import { clockTime, enumerate } from "./text.js";
 
@@ -115,7 +115,7 @@ function groupByEvent(losses: readonly Loss[]): [Loss, ...Loss[]][] {
 function describe(event: readonly [Loss, ...Loss[]], clusterReport: ClusterReport): Omit<Finding, "severity"> {
   const addresses = event.map(({ address }) => address).sort();
   const names = enumerate(addresses);
-  const time = clockTime(Math.min(...event.map(({ at }) => at)));
+  const time = clockTime(Math.min(...event.flatMap(({ at, node }) => [at, missedAt(clusterReport, node)])));
   const isOne = event.length === 1;
   const were = isOne ? "was" : "were";
   switch (event[0].cause) {
@@ -136,7 +136,7 @@ function describe(event: readonly [Loss, ...Loss[]], clusterReport: ClusterRepor
     case "silent":
       return {
         code: "MEMBER_LOST",
-        what: `${names} stopped responding at ${time} and ${were} removed from the cluster.`,
+        what: `${names} stopped responding before ${time} and ${were} removed from the cluster.`,
         todo: silenceAdvice(addresses, clusterReport),
       };
   }

@@ -1,3 +1,5 @@
+import { excerpt } from "@rollcall/core/internal";
+
 /** What to check for the adapters that have no server with accounts. */
 const CHECKS: ReadonlyMap<string, string> = new Map([
   ["static", "Check that the file with the list exists, and that the nodes can read it."],
@@ -8,6 +10,24 @@ const CHECKS: ReadonlyMap<string, string> = new Map([
   ["http", "Check that the URL responds to the nodes with the list."],
 ]);
 
+/** The servers of the adapters, as operators know them. */
+const SERVERS: ReadonlyMap<string, string> = new Map([
+  ["consul", "Consul"],
+  ["etcd", "etcd"],
+  ["kubernetes", "Kubernetes"],
+  ["mongodb", "MongoDB"],
+  ["mysql", "MySQL"],
+  ["nats", "NATS"],
+  ["postgres", "PostgreSQL"],
+  ["redis", "Redis"],
+  ["sqlite", "SQLite"],
+]);
+
+/** `PostgreSQL` for the adapter name `postgres(shop)`. The server of any other adapter is called by the adapter's name. */
+export function serverOf(name = "", kind: "registry" | "database" = "registry"): string {
+  return SERVERS.get(mechanismOf(name)) ?? `the ${kind} ${excerpt(name)}`.trimEnd();
+}
+
 /** `postgres` of the adapter name `postgres(rollcall_states)`. */
 export function mechanismOf(name: string): string {
   return name.split("(")[0] as string;
@@ -17,8 +37,10 @@ export function mechanismOf(name: string): string {
  * A sentence that says what to check when an adapter fails.
  *
  * @param name of the adapter, such as `static(nodes.json)`
- * @param server what the sentence calls the adapter's server, if it has one
  */
-export function checkAdvice(name = "", server: "registry" | "database" = "registry"): string {
-  return CHECKS.get(mechanismOf(name)) ?? `Check that the ${server} runs, and the credentials and rights of the nodes.`;
+export function checkAdvice(name = "", kind?: "registry" | "database"): string {
+  return (
+    CHECKS.get(mechanismOf(name)) ??
+    `Check that ${serverOf(name, kind)} runs, and the credentials and rights of the nodes.`
+  );
 }

@@ -20,6 +20,13 @@ export function lossesOf({ explanation, losses }: NodeReport): readonly LossRepo
   return losses ?? explanation?.losses ?? [];
 }
 
+/** When the first member missed a node that was lost. Infinity if no member reports that loss. */
+export function missedAt({ reports }: ClusterReport, node: string): number {
+  const timesOf = (report: NodeReport) =>
+    lossesOf(report).flatMap((loss) => (loss.node === node ? (loss.at ?? (report.at ?? 0) - loss.agoMs) : []));
+  return Math.min(...reports.flatMap(timesOf));
+}
+
 /** Adds to a finding which processes these members are, or were. */
 export function withProcesses(
   finding: Finding,

@@ -2,7 +2,7 @@ import { addressOf, count } from "@rollcall/core/internal";
 import type { LossReport } from "../reports.js";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { causeOf } from "./history.js";
-import { lastStateText, lossesOf, processText } from "./processes.js";
+import { lastStateText, lossesOf, missedAt, processText } from "./processes.js";
 import { clockTime } from "./text.js";
 
 /** The number of losses that the finding describes. */
@@ -16,12 +16,11 @@ const HAPPENED = { ended: "ended at", silent: "stopped responding before", unkno
  * @param reported the nodes that have a finding of their own
  */
 export function recentLosses(clusterReport: ClusterReport, reported: readonly string[]): Finding[] {
-  const all = clusterReport.reports.flatMap((report) =>
-    lossesOf(report).map((loss) => ({ ...loss, at: (report.at ?? 0) - loss.agoMs })),
-  );
+  const all = clusterReport.reports.flatMap(lossesOf);
   const losses = [...Map.groupBy(all, ({ node }) => node)]
     .filter(([node]) => !reported.includes(node) && causeOf(clusterReport, node) !== "left")
     .flatMap(([, same]) => same.find(({ cause }) => cause === "ended") ?? same.slice(0, 1))
+    .map((loss) => ({ ...loss, at: missedAt(clusterReport, loss.node) }))
     .sort((a, b) => b.at - a.at);
   if (losses.length === 0) return [];
   return [

@@ -1,6 +1,7 @@
 import { addressOf, count } from "@rollcall/core/internal";
 import type { ClusterReport } from "./cluster-report.js";
 import { isUnsettled } from "./history.js";
+import { serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { enumerate } from "./text.js";
 
@@ -29,6 +30,7 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
       ...singleton,
       node: addressOf(node),
       isSuspended: explanation?.downing.suspended !== undefined,
+      server: serverOf(explanation?.backend?.name),
     })),
   );
   const byName = Map.groupBy(entries, ({ name }) => name);
@@ -43,7 +45,9 @@ export function findSingletons({ reports }: ClusterReport): SingletonSummary[] {
       const isSuspended = hosting.length > 0 && hosting.every((each) => each.isSuspended);
       const failed = hosting.find(({ host }) => host?.problem !== undefined);
       // The reader would take "this node" for the node that reports on the cluster.
-      const problem = failed?.host?.problem?.replace(/^this node\b/, failed.node);
+      const problem = failed?.host?.problem
+        ?.replace(/^this node\b/, failed.node)
+        .replace("its backend", () => failed.server);
       // A host gives no reason while it does not try to start the instance.
       const suspension = isSuspended ? "its hosts have suspended what they own" : undefined;
       return {

@@ -1,6 +1,6 @@
 import { addressOf, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
-import { checkAdvice } from "./mechanisms.js";
+import { checkAdvice, serverOf } from "./mechanisms.js";
 import { enumerate } from "./text.js";
 
 /** Nodes that would continue if the record confirmed them. Other suspensions follow from the findings on members. */
@@ -13,11 +13,13 @@ export function suspensionFindings({ reports }: ClusterReport): Finding[] {
   });
   if (affected[0] === undefined) return [];
   const names = enumerate(affected.map(({ node }) => addressOf(node)).sort());
-  const why = affected.some(({ missing }) => missing > 0)
-    ? " while members are missing"
-    : ", and only the record can rule out that a new cluster has replaced this one";
-  const what = `Singletons, entities and jobs are suspended on ${names}, because the cluster record cannot be used${why}.`;
-  const todo = `${checkAdvice(affected[0].registry)} The work resumes when the record can be used again.`;
+  const { registry } = affected[0];
+  const areMissing = affected.some(({ missing }) => missing > 0);
+  const they = affected.length === 1 ? "it" : "they";
+  const why = `${areMissing ? "members are missing and " : ""}${they} cannot use ${serverOf(registry)}`;
+  const what = `Singletons, entities and jobs are suspended on ${names}, because ${why}.`;
+  const reason = areMissing ? "" : ", because only that record can rule out that a new cluster has replaced this one";
+  const todo = `${checkAdvice(registry)} The work resumes when the cluster record there can be used again${reason}.`;
   return [
     {
       code: "SUSPENDED_BY_REGISTRY",

@@ -63,9 +63,16 @@ export class SharedTroubles {
 
   #merge(losses: readonly LossReport[]): LossReport[] {
     const now = this.#extension.clock.now();
-    for (const loss of losses.filter(({ node }) => !this.#losses.has(node))) {
+    for (const loss of losses) {
       const load = this.loadOf(loss.node);
-      this.#losses.set(loss.node, { loss: { ...loss, ...(load && { load }) }, at: now - loss.agoMs });
+      const first = {
+        loss: { at: Date.now() - Math.round(loss.agoMs), ...loss, ...(load && { load }) },
+        at: now - loss.agoMs,
+      };
+      const known = this.#losses.get(loss.node) ?? first;
+      // Each witness has its own time. All members end with the earliest one.
+      const isEarlier = loss.at !== undefined && loss.at < (known.loss.at ?? Infinity);
+      this.#losses.set(loss.node, isEarlier ? { ...known, loss: { ...known.loss, at: loss.at } } : known);
     }
     const all = Array.from(this.#losses.values(), ({ at, loss }) => ({ ...loss, agoMs: now - at })).sort(
       (a, b) => a.agoMs - b.agoMs,

@@ -62,7 +62,7 @@ describe("with a backend", () => {
     world.kill(second);
     await world.clock.advance(10_000);
     expect(findAll(pictureFrom(world, first))[0]).toMatchObject({
-      what: expect.stringMatching(/suspended on 10.0.0.1:7337, because the cluster record cannot be used/),
+      what: expect.stringMatching(/suspended on 10.0.0.1:7337, because members are missing and it cannot use /),
       more: expect.stringContaining("the registry is unavailable"),
     });
   });
@@ -73,7 +73,8 @@ describe("with a backend", () => {
     world.leases.fail();
     await world.clock.advance(10_000);
     const findings = findAll(pictureFrom(world, only));
-    expect(findings[0]?.what).toMatch(/suspended on 10.0.0.1:7337.*rule out that a new cluster has replaced/);
+    expect(findings[0]?.what).toMatch(/suspended on 10.0.0.1:7337, because it cannot use the registry simulated\.$/);
+    expect(findings[0]?.todo).toContain("rule out that a new cluster has replaced");
     expect(JSON.stringify(findings)).not.toContain("partition");
   });
 

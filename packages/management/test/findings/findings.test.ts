@@ -146,7 +146,7 @@ describe("the findings on a cluster", () => {
     world.network.partition(hosts(1, 2, 3), hosts(4, 5));
     await world.clock.until(() => first.cluster.membership.size === 3);
     const [finding] = findAll(pictureFrom(world, first));
-    expect(finding?.what).toMatch(/^10\.0\.0\.4:7337 and 10\.0\.0\.5:7337 stopped responding at/);
+    expect(finding?.what).toMatch(/^10\.0\.0\.4:7337 and 10\.0\.0\.5:7337 stopped responding before/);
     expect(finding?.todo).toContain("second cluster");
   });
 

@@ -7,3 +7,9 @@ export interface NodeSetup {
   readonly contacts: readonly string[];
   readonly secret: string;
 }
+
+export interface BackendSetup {
+  /** Of PostgreSQL. */
+  readonly url: string;
+  readonly httpPort: number;
+}

@@ -1,3 +1,4 @@
+import type { Suspension } from "../calls/call-errors.js";
 import type { CallEnd } from "../calls/delivery.js";
 import type { MethodTable } from "../definition/distributed-methods.js";
 import { type ActorErrorCode, Refusal } from "../errors/actor-error.js";
@@ -45,7 +46,7 @@ export class ActorGroup {
   /** Number of calls and notifications in their mailboxes. */
   waiting = 0;
   /** Set for singletons and entities whose node can be suspended. Their calls then wait in the mailboxes. */
-  guard: { mayBegin(): boolean } | undefined;
+  guard: (Suspension & { mayBegin(): boolean }) | undefined;
   /** Set for singletons and entities. */
   watcher: GroupWatcher | undefined;
   #callsToFollow = FOLLOWED_CALLS;

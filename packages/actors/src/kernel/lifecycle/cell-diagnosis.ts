@@ -1,4 +1,4 @@
-import { SUSPENDED } from "../calls/call-errors.js";
+import { suspendedText } from "../calls/call-errors.js";
 /** What callers are told when an actor delays or refuses their calls. */
 
 import { Refusal } from "../errors/actor-error.js";
@@ -20,7 +20,7 @@ interface DiagnosedCell extends HeldCell {
 
 export function explainDelay(cell: DiagnosedCell, isHookRunning: boolean, waitedMs: number): string | undefined {
   const holder = heldBy(cell);
-  if (holder === "guard") return SUSPENDED;
+  if (holder === "guard") return suspendedText(cell.group.guard);
   if (holder === "storage")
     return "Its node waits for its store to confirm that it is the owner. The store is slow, or the process has paused, as at a breakpoint.";
   if (!cell.isBusy()) return undefined;

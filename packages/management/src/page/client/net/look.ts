@@ -5,6 +5,8 @@ import type { Access } from "./access.js";
 
 /** The node itself waits up to 2 s for the others. */
 const TIME_LIMIT_MS = 8_000;
+/** After this long, the request has probably gone to a node that hangs, so another one is sent beside it. */
+const PATIENCE_MS = 3_000;
 /** How many requests one look may take. */
 const ATTEMPTS = 3;
 
@@ -14,6 +16,8 @@ export interface Picture {
   readonly keys: KeysReport | undefined;
   /** By the clock of the browser. */
   readonly receivedAt: number;
+  /** Whether the look was slow only because a few members did not respond, and not because it was much work. */
+  readonly hasWaited: boolean;
 }
 
 /**
@@ -24,19 +28,34 @@ export interface Picture {
  * @throws the last failure if no node has responded
  */
 export async function look(access: Access): Promise<Picture> {
-  const signal = AbortSignal.timeout(TIME_LIMIT_MS);
+  const done = new AbortController();
+  const signal = AbortSignal.any([done.signal, AbortSignal.timeout(TIME_LIMIT_MS)]);
+  const open = new Set<Promise<void>>();
   let picture: Picture | undefined;
   let failure: unknown;
+  const ask = async () => {
+    const report = await access.read<NodesReport>("nodes?keys=true", signal);
+    const silent = countSilent(report);
+    const hasWaited = (silent > 0 || open.size > 1) && silent <= report.nodes.length / 2;
+    picture = { clusterReport: clusterReportOf(report), keys: report.keys, receivedAt: Date.now(), hasWaited };
+    const { isClient, status } = report.nodes[0]?.explanation ?? {};
+    if (status === "up" || isClient) done.abort();
+  };
   for (let attempt = 0; attempt < ATTEMPTS && !signal.aborted; attempt++) {
-    try {
-      const report = await access.read<NodesReport>("nodes?keys=true", signal);
-      picture = { clusterReport: clusterReportOf(report), keys: report.keys, receivedAt: Date.now() };
-      const { isClient, status } = report.nodes[0]?.explanation ?? {};
-      if (status === "up" || isClient) break;
-    } catch (error) {
-      failure = error;
-    }
+    const request: Promise<void> = ask()
+      .catch((error: unknown) => {
+        failure = error;
+      })
+      .finally(() => open.delete(request));
+    await Promise.race([...open.add(request), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))]);
   }
+  await Promise.all(open);
   if (picture === undefined) throw failure;
   return picture;
+}
+
+/** The members for which the node may have waited. A member without a management says so at once. */
+function countSilent({ keys, nodes }: NodesReport): number {
+  const failed = new Set([...(keys?.missing ?? []), ...nodes.flatMap(({ error, node }) => (error ? node : []))]);
+  return failed.size - nodes.filter(({ error }) => error?.code === "NO_MANAGEMENT").length;
 }

@@ -9,7 +9,7 @@ export class VisibleTimer {
   #isBusy = false;
   #isPaused = false;
 
-  /** @param task resolves with whether it has cost the members anything */
+  /** @param task resolves with whether its duration shows what it has cost the members */
   constructor(task: () => Promise<boolean>, intervalMs: number) {
     this.#task = task;
     this.#intervalMs = intervalMs;
@@ -42,9 +42,9 @@ export class VisibleTimer {
     try {
       hasCost = await this.#task();
     } finally {
-      const tookMs = hasCost ? performance.now() - startedAt : 0;
+      const tookMs = performance.now() - startedAt;
       this.#isBusy = false;
-      this.#runIn(Math.max(this.#intervalMs, tookMs / SHARE));
+      this.#runIn(Math.max(this.#intervalMs - tookMs, hasCost ? tookMs / SHARE : 0));
     }
   }
 }

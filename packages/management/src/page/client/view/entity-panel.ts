@@ -105,7 +105,9 @@ export class EntityPanel {
     } else {
       const old =
         visit.readAt === undefined ? "" : `These facts are old: they were read at ${clockTime(visit.readAt)}. `;
-      update(byId("entity-age"), bad(old + failureText(result.error)));
+      // The dialog covers the headline, which has the likely cause.
+      const cause = document.querySelector("#verdict .critical .what")?.textContent;
+      update(byId("entity-age"), bad(old + failureText(result.error) + (cause ? ` At the same time: ${cause}` : "")));
     }
   }
 

@@ -144,6 +144,9 @@ function isLoss({ change }: PastChange): boolean {
 function lineOf(past: PastChange, statuses: readonly PastChange[]): Line | undefined {
   const { change, node } = past;
   if (node === undefined) return ["No member leads", true];
+  // With a backend, a silent member can be down before it is unreachable.
+  if (isLoss(past) && statuses.some((each) => each.node === node && each.change === "down" && each.at < past.at))
+    return undefined;
   const hasLeft = statuses.some((each) => each.node === node && (each.cause === "left" || each.change === "leaving"));
   // For a reader, a leave is complete with `down`.
   if (hasLeft && change === "removed") return undefined;

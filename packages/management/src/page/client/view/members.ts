@@ -58,17 +58,26 @@ export function membersView(
   const [special, usual] =
     rows.length <= ALL_SHOWN ? [rows, []] : [rows.filter(isSpecial), rows.filter((row) => !isSpecial(row))];
   return [
-    table({ ...OPTIONS, rows: special }),
+    scrolling("Members", special),
     usual.length > 0 &&
       element(
         "details",
         {},
         element("summary", {}, `${count(usual.length, "other member")}, up and reachable`),
-        table({ ...OPTIONS, rows: usual }),
+        scrolling("Other members", usual),
       ),
     clusterReport.leftOut > 0 &&
       element("p", { class: "quiet" }, `${count(clusterReport.leftOut, "member")} not asked for a report.`),
   ];
+}
+
+/** The table has too many columns for a narrow window. The keyboard can scroll it, too. */
+function scrolling(label: string, rows: readonly Row[]): HTMLElement {
+  return element(
+    "div",
+    { class: "wide", role: "group", tabindex: 0, "aria-label": label },
+    table({ ...OPTIONS, rows }),
+  );
 }
 
 function isSpecial({ member, observers, reachedBy, report, singletons, spare }: Row): boolean {
@@ -114,8 +123,11 @@ const COLUMNS: readonly Column<Row>[] = [
     title: "To backend",
     isNumber: true,
     cell: ({ report }) => {
-      const roundTripMs = report?.explanation?.backend?.roundTripMs;
-      return roundTripMs !== undefined && latency(roundTripMs);
+      const { failingForMs, measuredAgoMs, roundTripMs } = report?.explanation?.backend ?? {};
+      if (failingForMs !== undefined) return element("span", { class: "bad" }, "fails");
+      if (roundTripMs === undefined || measuredAgoMs === undefined)
+        return roundTripMs !== undefined && latency(roundTripMs);
+      return element("span", { class: "quiet" }, `${latency(roundTripMs)}, ${duration(measuredAgoMs)} ago`);
     },
   },
   { title: "Memory", isNumber: true, cell: ({ report }) => report?.memory && megabytes(report.memory.rssBytes) },
