@@ -2,7 +2,7 @@ import { posix } from "node:path";
 
 /** A link to a file of the repository that has no page on the site. Of the packages, only the command line has one. */
 const WITHOUT_PAGE =
-  /^(?:\.\.\/)+((?:integration|examples)\/[^#]+|(?:CHANGELOG|CONTRIBUTING|RELEASING|SECURITY|adapters\/README|packages\/(?!cli\/)(?:[^/]+\/)?README)\.md)/;
+  /^(?:\.\.\/)+((?:integration|examples)\/[^#]+|(?:CONTRIBUTING|RELEASING|SECURITY|adapters\/README|packages\/(?!cli\/)(?:[^/]+\/)?README)\.md)/;
 
 /** The file that a link leads to, if the site names that file instead of linking to it. */
 export const fileWithoutPage = (link: string): string | undefined => WITHOUT_PAGE.exec(link)?.[1];
@@ -30,13 +30,14 @@ export function linkOnSite(link: string, page: string): string {
   );
 }
 
-/** The path in `docs/` of the page that includes the README of a package, if the site has one. */
+/** The path in `docs/` of the page that includes the changelog or the README of a package, if the site has one. */
 export function pageOfReadme(file: string): string | undefined {
+  if (file === "CHANGELOG.md") return file;
   const folder = /^(adapters\/[^/]+|packages\/cli)\/README\.md$/.exec(file)?.[1];
   return folder === undefined ? undefined : `${folder}.md`;
 }
 
 /** The folder of the README that a page includes, if it includes one. */
 function readmeFolderOf(page: string): string | undefined {
-  return page === "index.md" ? "." : /^(adapters\/[^/]+|packages\/cli)\.md$/.exec(page)?.[1];
+  return page === "index.md" || page === "CHANGELOG.md" ? "." : /^(adapters\/[^/]+|packages\/cli)\.md$/.exec(page)?.[1];
 }

@@ -56,6 +56,7 @@ export default defineConfig({
       { text: "Reference", link: "/reference/settings", activeMatch: "^/(reference|api)/" },
     ],
     sidebar: sidebar({
+      Start: [{ text: "Changelog", link: "/CHANGELOG" }],
       Discovery: adapters,
       Reference: [
         { text: "Command line", link: "/packages/cli" },

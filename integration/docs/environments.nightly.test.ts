@@ -11,7 +11,7 @@ import { follow } from "./support/backup-steps.ts";
 import { postgresWithClients } from "./support/postgres-clients.ts";
 import { forTests, release, replaced, startService } from "./support/tutorial-service.ts";
 
-const page = readFileSync(join(REPOSITORY, "docs/production/backends.md"), "utf8");
+const page = readFileSync(join(REPOSITORY, "docs/production/staging.md"), "utf8");
 const deploys = readFileSync(join(REPOSITORY, "docs/production/deploys.md"), "utf8");
 const example = (word: string) => examplesIn(page + deploys).find(({ code }) => code.includes(word))?.code as string;
 const SHOWS = Array.from({ length: 20 }, (_, at) => `show-${at}`);

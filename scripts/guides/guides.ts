@@ -1,6 +1,6 @@
 /**
- * The guides as plain Markdown that works outside the repository: the pages of `docs/`, their pictures and files, and the
- * READMEs. `@rollcall/cluster` contains them, and the site serves them beside its pages.
+ * The guides as plain Markdown that works outside the repository: the pages of `docs/`, their pictures and files, the
+ * changelog and the READMEs. `@rollcall/cluster` contains them, and the site serves them beside its pages.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
@@ -14,6 +14,7 @@ export const PACKED_GUIDES = "packages/cluster/docs";
 export const INDEX = "README.md";
 
 const INTRODUCTION = "introduction.md";
+const CHANGELOG = "CHANGELOG.md";
 /** The front page of the site repeats the README, and the icon is only for the site. */
 const ONLY_FOR_SITE = /^docs\/(index\.md$|public\/)/;
 /** VitePress replaces such a line by a file, or by a region of the file. */
@@ -25,7 +26,8 @@ export function guideFiles(root: string): Map<string, string> {
     .filter((file) => !ONLY_FOR_SITE.test(file) && statSync(join(root, file)).isFile())
     .map((file) => [file, posix.relative("docs", file)] as const);
   const readmes = workspacePackages(root).map(({ folder }) => [`${folder}/README.md`, `${folder}.md`] as const);
-  return new Map([["README.md", INTRODUCTION], ...docs, ...readmes.filter(([file]) => existsSync(join(root, file)))]);
+  const others = [[CHANGELOG, CHANGELOG] as const, ...readmes].filter(([file]) => existsSync(join(root, file)));
+  return new Map([["README.md", INTRODUCTION], ...docs, ...others]);
 }
 
 /** Replaces the guides of `@rollcall/cluster`. */

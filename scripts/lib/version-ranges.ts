@@ -1,4 +1,4 @@
-/** Which versions of each other the packages accept. See "Versions" in docs/start/installing.md. */
+/** Which versions of each other the packages accept. See "Versions" in docs/start/upgrading.md. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Manifest, readJson, type WorkspacePackage } from "./workspace.ts";
