@@ -4,6 +4,7 @@ import { Child, MAIN } from "../lib/processes.ts";
 import { peakRssMb, processUs } from "../lib/usage.ts";
 import { HttpClient } from "./http-client.ts";
 import type * as Rollcall from "./nodes/rollcall.ts";
+import type { Moments } from "./nodes/serve.ts";
 import type * as Stateless from "./nodes/stateless.ts";
 import { compile } from "./quota/compile.ts";
 import { Quota } from "./quota/quota.ts";
@@ -139,7 +140,7 @@ export class Fleet implements AsyncDisposable {
   }
 
   /** Of the running nodes of Rollcall, from the oldest to the newest. */
-  moments(): Promise<Rollcall.Moments[]> {
+  moments(): Promise<Moments[]> {
     return Promise.all([...this.#running].map((node) => (node as Child<typeof Rollcall>).call.whenJoined()));
   }
 

@@ -7,7 +7,7 @@ import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { type EntityType, entities } from "@rollcall/entities";
 import { managementServer } from "@rollcall/management";
 import { type DatabaseAddress, DRAIN_MS, keyOf, profileAt, SYSTEM, TYPES, typeOf } from "../shop.ts";
-import { type Endpoints, serve } from "./serve.ts";
+import { type Endpoints, type Moments, serve } from "./serve.ts";
 
 export { heapBytes } from "../../lib/heap.ts";
 
@@ -42,12 +42,6 @@ class Account extends DistributedActor.with("read", "add", "post", "remind") {
 }
 
 let moments: Promise<Moments>;
-
-/** As `Date.now()` counts. */
-export interface Moments {
-  readonly hostedAt: number;
-  readonly joinedAt: number;
-}
 
 export const whenJoined = (): Promise<Moments> => moments;
 

@@ -8,6 +8,12 @@ export interface Endpoints {
   readonly readyUrl: string;
 }
 
+/** Of a node of Rollcall, as `Date.now()` counts. */
+export interface Moments {
+  readonly hostedAt: number;
+  readonly joinedAt: number;
+}
+
 type Act = (action: Action, account: number) => Promise<unknown>;
 
 /** Serves as a side without Rollcall: it is ready at once, and ends after `SIGTERM`. */
