@@ -23,8 +23,8 @@ export interface BackendResponses {
   readonly measuredAgoMs?: number;
   /** For how long reads have failed, or had no response. Absent during the first two seconds of that. */
   readonly failingForMs?: number;
-  /** The time since the backend has last responded again after it was failing. */
-  readonly recoveredAgoMs?: number;
+  /** The last time that the backend was failing, if it has responded since. */
+  readonly lastOutage?: { readonly beganAgoMs: number; readonly endedAgoMs: number };
 }
 
 type Details = Partial<Record<"backend" | "code" | "err" | "problem", unknown>>;
@@ -45,7 +45,7 @@ export class RoundTrip {
   #activeAt = -Infinity;
   #reads = 0;
   #respondedAt = -Infinity;
-  #recoveredAt: number | undefined;
+  #lastOutage: { readonly beganAt: number; readonly endedAt: number } | undefined;
   /** Whether the node has warned of a timeout before it knew the round trip. */
   #owesCause = false;
 
@@ -62,12 +62,15 @@ export class RoundTrip {
   explain(): BackendResponses {
     const { ms } = this;
     const now = this.#clock.now();
+    const outage = this.#lastOutage;
     const isCurrent = this.#reads > 0 || now < this.#activeAt + CURRENT_MS;
     if (isCurrent && this.#isSilent) return { failingForMs: Math.round(now - this.#awaitedSince) };
     return {
       ...(ms !== undefined && { roundTripMs: ms }),
       ...(ms !== undefined && !isCurrent && { measuredAgoMs: Math.round(now - this.#respondedAt) }),
-      ...(this.#recoveredAt !== undefined && { recoveredAgoMs: Math.round(now - this.#recoveredAt) }),
+      ...(outage && {
+        lastOutage: { beganAgoMs: Math.round(now - outage.beganAt), endedAgoMs: Math.round(now - outage.endedAt) },
+      }),
     };
   }
 
@@ -109,7 +112,7 @@ export class RoundTrip {
 
   #responded(durationMs: number): void {
     this.#respondedAt = this.#clock.now();
-    if (this.#isSilent) this.#recoveredAt = this.#respondedAt;
+    if (this.#isSilent) this.#lastOutage = { beganAt: this.#awaitedSince, endedAt: this.#respondedAt };
     this.#awaitedSince = Infinity;
     if (this.#durationsMs.push(durationMs) > READS.most) this.#durationsMs.shift();
     // Wait for all reads, because those of a starting node may have waited for a connection or a table.

@@ -46,10 +46,12 @@ export class LostMembers {
     const { node, process } = change.member;
     const seen = causeOf(change, shell);
     // With a backend, a silent member can be removed before it is unreachable.
-    const missingSince = core.missing.get(node.id)?.since;
-    const cause = seen === "downed" && missingSince !== undefined ? "silent" : seen;
+    const absence = core.missing.get(node.id);
+    const cause = seen === "downed" && absence !== undefined ? "silent" : seen;
     if (cause !== "ended" && cause !== "silent") return;
-    this.#add({ node: node.toString(), cause, ...(process && { process }) }, missingSince);
+    // After a pause of this process, all members have been missing since its beginning.
+    const missedAt = absence?.isAfterPause ? undefined : absence?.since;
+    this.#add({ node: node.toString(), cause, ...(process && { process }) }, missedAt);
     // Loggers such as pino use `hostname` and `pid` for the process that logs.
     const details = {
       node: node.toString(),

@@ -6,7 +6,7 @@ import { firstFindings } from "./excerpts.js";
 import { failingNodesText } from "./failing-nodes.js";
 import { about, findTroubles, type TroubledKeys, troubleFinding } from "./keys.js";
 import type { RelatedFinding, Service } from "./outages.js";
-import { recoveredAgoMs } from "./recovery.js";
+import { wasInOutage } from "./recovery.js";
 import { duration, enumerate } from "./text.js";
 
 /** Calls count as failing for so long after a failure; and for longer if it was the last call. In milliseconds. */
@@ -46,11 +46,14 @@ type Failure = CallFailure & { readonly method: MethodFigures };
 export function callFindings(clusterReport: ClusterReport): RelatedFinding[] {
   const { methods } = summariseCalls(clusterReport);
   const all = methods.flatMap((method) => (method.failures ?? []).map((failure) => ({ ...failure, method })));
-  const outageEndedAgoMs = recoveredAgoMs(clusterReport) ?? Infinity;
-  const wasInOutage = ({ agoMs, code, message }: Failure) =>
-    agoMs > outageEndedAgoMs && causesOf(code, message).includes("the store");
+  const { reports } = clusterReport;
+  const isBackendFailing = reports.some(({ explanation }) => explanation?.backend?.failingForMs !== undefined);
+  const isOver = ({ agoMs, code, message }: Failure) =>
+    !isBackendFailing &&
+    causesOf(code, message).includes("the store") &&
+    reports.some((report) => wasInOutage(report, agoMs));
   const isRecent = (failure: Failure) => failure.agoMs < FAILING_MS[wasLastCall(failure) ? "quiet" : "busy"];
-  const failing = all.filter((failure) => isRecent(failure) && !wasInOutage(failure));
+  const failing = all.filter((failure) => isRecent(failure) && !isOver(failure));
   const troubles = findTroubles(clusterReport);
   const ofKeys = troubles.map((trouble) => {
     const own = failing.filter((failure) => explains(trouble, failure));

@@ -7,7 +7,7 @@ import { recentlyLost } from "./losses.js";
 import { checkAdvice, serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
-import { recoveredAgoMs } from "./recovery.js";
+import { wasInOutage } from "./recovery.js";
 import { enumerate } from "./text.js";
 
 /** A node that starts needs no attention before this time has passed. */
@@ -47,7 +47,7 @@ export function joinFindings(clusterReport: ClusterReport): Finding[] {
 export function registryFindings(clusterReport: ClusterReport): Finding[] {
   const self = reportOf(clusterReport, clusterReport.cluster.self);
   const isNamed = self?.explanation?.join.situation.code === "DISCOVERY_FAILING" && ownFindings(self).length > 0;
-  return isNamed ? [] : registryFailures(clusterReport).map((found) => afterOutage(found, clusterReport));
+  return isNamed ? [] : registryFailures(clusterReport);
 }
 
 function ownFindings(self: NodeReport | undefined): Finding[] {
@@ -177,17 +177,15 @@ function unreached(clusterReport: ClusterReport): Finding[] {
   ];
 }
 
-/** Discovery backs off, so it learns late that the backend is back. */
-function afterOutage(found: RelatedFinding, clusterReport: ClusterReport): RelatedFinding {
-  const { name = "", settings } = clusterReport.reports[0]?.explanation?.backend ?? {};
-  if (!settings?.includes("discovery") || (recoveredAgoMs(clusterReport) ?? Infinity) > NEXT_ATTEMPT_MS) return found;
-  const what = `Discovery failed during the outage of ${serverOf(name)}, which is over.`;
-  return {
-    code: found.code,
-    severity: "notice",
-    what,
-    todo: "Nothing. The nodes try again by themselves.",
-  };
+/** Whether the discovery of a node failed with its backend, and only waits for its next attempt. */
+function awaitsRetry(report: NodeReport): boolean {
+  const { backend, join } = report.explanation ?? {};
+  const isRecent = (backend?.lastOutage?.endedAgoMs ?? Infinity) < NEXT_ATTEMPT_MS;
+  return (
+    isRecent &&
+    backend?.settings.includes("discovery") === true &&
+    wasInOutage(report, join?.discovery?.listingAgeMs ?? Infinity)
+  );
 }
 
 /** Members that cannot read the registry, or register in it. An outage causes both, and is one finding. */
@@ -201,6 +199,12 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   const namesOf = (failing: readonly NodeReport[]) => enumerate(failing.map(({ node }) => addressOf(node)).sort());
   const discovery = unlisted[0]?.explanation?.join.discovery;
   const todoFor = (name: string) => `${checkAdvice(name)} The members stay connected, but new nodes may not find them.`;
+  if (discovery?.lastError !== undefined && unlisted.every(awaitsRetry)) {
+    const what = `Discovery failed on ${namesOf(unlisted)} during an outage of ${serverOf(discovery.name)}, which is over.`;
+    return [
+      { code: "DISCOVERY_FAILING", severity: "notice", what, todo: "Nothing. The nodes try again by themselves." },
+    ];
+  }
   if (discovery?.lastError !== undefined) {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
     return [

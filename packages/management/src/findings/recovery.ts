@@ -1,12 +1,10 @@
-import type { ClusterReport } from "./cluster-report.js";
+import type { NodeReport } from "../reports.js";
 
-/**
- * The time since the backend has responded to all members again after an outage, in milliseconds. Undefined if it fails for
- * a member, or no member has seen an outage.
- */
-export function recoveredAgoMs({ reports }: ClusterReport): number | undefined {
-  const backends = reports.flatMap(({ explanation }) => explanation?.backend ?? []);
-  const times = backends.flatMap(({ recoveredAgoMs }) => recoveredAgoMs ?? []);
-  const isFailing = backends.some(({ failingForMs }) => failingForMs !== undefined);
-  return isFailing || times.length === 0 ? undefined : Math.min(...times);
+/** A node notices an outage with its next read, so other requests can fail a little earlier. In milliseconds. */
+const NOTICED_MS = 2_000;
+
+/** Whether something that happened this long ago fell into an outage of the backend that is over for this node. */
+export function wasInOutage({ explanation }: NodeReport, agoMs: number): boolean {
+  const outage = explanation?.backend?.lastOutage;
+  return outage !== undefined && agoMs > outage.endedAgoMs && agoMs < outage.beganAgoMs + NOTICED_MS;
 }

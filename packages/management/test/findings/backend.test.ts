@@ -5,6 +5,8 @@ import { managementHandler } from "@rollcall/management";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { findAll } from "../../src/findings/find-all.js";
+import { clusterReportOf } from "../../src/findings/seen-by.js";
+import { ClusterNodes } from "../../src/nodes/cluster-nodes.js";
 import { ask, TOKEN, WITH_TOKEN } from "../support/ask.js";
 import { pictureFrom } from "../support/picture.js";
 
@@ -65,6 +67,31 @@ describe("with a backend", () => {
       what: expect.stringMatching(/suspended on 10.0.0.1:7337, because members are missing and it cannot use /),
       more: expect.stringContaining("the registry is unavailable"),
     });
+  });
+
+  it.each([
+    ["during", "CALLS_RECOVERED"],
+    ["before", "CALLS_FAILING"],
+  ])("a last call that has failed %s an outage of the backend is reported as %s afterwards", async (when, code) => {
+    await using world = new SimulatedCluster({ backend: true, seed: 1 });
+    const [only] = await form(world, 1);
+    const nodes = ClusterNodes.of(only);
+    const memo = entities(only).host("memo", { actor: Memo, store: true }).get("a");
+    await world.clock.settle(memo.write());
+    const failCall = async () => {
+      world.store.fail();
+      await expect(world.clock.settle(memo.write())).rejects.toThrow();
+      world.store.recover();
+      await world.clock.advance(5_000);
+    };
+    if (when === "before") await failCall();
+    world.leases.fail();
+    await (when === "during" ? failCall() : world.clock.advance(5_000));
+    expect(only.cluster.explain().backend).not.toHaveProperty("roundTripMs");
+    world.leases.recover();
+    await world.clock.advance(5_000);
+    const findings = findAll(clusterReportOf(await world.clock.settle(nodes.all())));
+    expect(findings.map((finding) => finding.code)).toContain(code);
   });
 
   it("the only node says that it is suspended for the registry, and blames no partition", async () => {

@@ -7,7 +7,7 @@ const MAX_QUERIES = 64;
 /** Only first pages of up to so many alarms share a request. */
 export const SHORT_PAGE = 32;
 /**
- * After a shared request has failed, each query gets a request of its own for this long, in milliseconds. One slow or
+ * After a request has failed, each query gets a request of its own for this long, in milliseconds. One slow or
  * failing collection would otherwise delay the alarms of all types.
  */
 const ALONE_MS = 60_000;
@@ -66,9 +66,9 @@ export class AlarmPages {
     while (this.#waiting.length > 0) {
       const next = this.#takeNext();
       await this.#request(next).catch((error: unknown) => {
-        if (next.length === 1) return next[0]?.reject(error);
         this.#sharesFrom = this.#clock.now() + ALONE_MS;
-        this.#waiting.unshift(...next);
+        if (next.length === 1) next[0]?.reject(error);
+        else this.#waiting.unshift(...next);
       });
     }
     this.#isReading = false;

@@ -9,7 +9,7 @@ import { type Failure, showPicture } from "./view/page.js";
 import { SignIn } from "./view/sign-in.js";
 
 /**
- * The time from one request to the next. The page holds no stream of events open: a browser has only six
+ * The pause between a response and the next request. The page holds no stream of events open: a browser has only six
  * connections to a server for all its tabs, and behind a load balancer a stream would show the view of another node.
  */
 const INTERVAL_MS = 2_000;

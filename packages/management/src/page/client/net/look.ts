@@ -5,10 +5,16 @@ import type { Access } from "./access.js";
 
 /** The node itself waits up to 2 s for the others. */
 const TIME_LIMIT_MS = 8_000;
-/** After this long, the request has probably gone to a node that hangs, so another one is sent beside it. */
-const PATIENCE_MS = 3_000;
+/**
+ * A request that takes this long, and this many times as long as the last one, has probably gone to a node that hangs. So
+ * another one is sent beside it.
+ */
+const PATIENCE = { leastMs: 3_000, factor: 1.5 };
 /** How many requests one look may take. */
 const ATTEMPTS = 3;
+
+/** How long the last successful request took. Until there is one, the link may be too slow for two requests at a time. */
+let lastMs = TIME_LIMIT_MS;
 
 /** What one node has said of the cluster in one response. */
 export interface Picture {
@@ -34,9 +40,11 @@ export async function look(access: Access): Promise<Picture> {
   let picture: Picture | undefined;
   let failure: unknown;
   const ask = async () => {
+    const [sentAt, hasOvertaken] = [performance.now(), open.size > 0];
     const report = await access.read<NodesReport>("nodes?keys=true", signal);
+    lastMs = performance.now() - sentAt;
     const silent = countSilent(report);
-    const hasWaited = (silent > 0 || open.size > 1) && silent <= report.nodes.length / 2;
+    const hasWaited = (silent > 0 || hasOvertaken) && silent <= report.nodes.length / 2;
     picture = { clusterReport: clusterReportOf(report), keys: report.keys, receivedAt: Date.now(), hasWaited };
     const { isClient, status } = report.nodes[0]?.explanation ?? {};
     if (status === "up" || isClient) done.abort();
@@ -47,7 +55,8 @@ export async function look(access: Access): Promise<Picture> {
         failure = error;
       })
       .finally(() => open.delete(request));
-    await Promise.race([...open.add(request), new Promise((resolve) => setTimeout(resolve, PATIENCE_MS))]);
+    const patienceMs = Math.max(PATIENCE.leastMs, PATIENCE.factor * lastMs);
+    await Promise.race([...open.add(request), new Promise((resolve) => setTimeout(resolve, patienceMs))]);
   }
   await Promise.all(open);
   if (picture === undefined) throw failure;

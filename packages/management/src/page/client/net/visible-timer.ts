@@ -42,9 +42,9 @@ export class VisibleTimer {
     try {
       hasCost = await this.#task();
     } finally {
-      const tookMs = performance.now() - startedAt;
+      const tookMs = hasCost ? performance.now() - startedAt : 0;
       this.#isBusy = false;
-      this.#runIn(Math.max(this.#intervalMs - tookMs, hasCost ? tookMs / SHARE : 0));
+      this.#runIn(Math.max(this.#intervalMs, tookMs / SHARE));
     }
   }
 }
