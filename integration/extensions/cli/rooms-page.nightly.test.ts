@@ -119,7 +119,7 @@ describe.skipIf(chromium === undefined)("the page of rollcall demo rooms", () =>
       new MutationObserver(() => {
         worst.below = Math.max(worst.below, ${BELOW});
         for (const list of processes.querySelectorAll("ul")) worst.rooms = Math.max(worst.rooms, list.children.length);
-      }).observe(messages, { childList: true });
+      }).observe(document.body, { childList: true, subtree: true });
     `);
     const serving = await servedBy(page);
     for (const name of ["A", "B", "C"]) if (name !== serving) end(demo, name, "SIGTERM");
