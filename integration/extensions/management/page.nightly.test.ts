@@ -93,7 +93,10 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
     expect(await accessibilityProblems(desktop.page)).toEqual([]);
     await cluster.site.heal();
     await shows(WELL, "healed");
-    await expect.poll(() => desktop.page.locator("#events").textContent()).toContain(`${nodeAt(4)} is reachable again`);
+    // The log has the view of the member that has been up longest, which can be on either side.
+    await expect
+      .poll(() => desktop.page.locator("#events").textContent())
+      .toMatch(new RegExp(`(${nodeAt(1)}|${nodeAt(4)}) is reachable again`));
   });
 
   it("shows a link between two other nodes that carries one direction only", async () => {
