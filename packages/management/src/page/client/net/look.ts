@@ -1,7 +1,6 @@
 import type { ClusterReport } from "../../../findings/cluster-report.js";
 import { clusterReportOf } from "../../../findings/seen-by.js";
 import type { KeysReport, NodesReport } from "../../../reports.js";
-import type { Access } from "./access.js";
 
 /** The node itself waits up to 2 s for the others. */
 const TIME_LIMIT_MS = 8_000;
@@ -13,7 +12,7 @@ const PATIENCE = { leastMs: 3_000, factor: 1.5 };
 /** How many requests one look may take. */
 const ATTEMPTS = 3;
 
-/** How long the last successful request took. Until there is one, the link may be too slow for two requests at a time. */
+/** How long the last request took. At first, and after a failed look, the link may be too slow for two requests at a time. */
 let lastMs = TIME_LIMIT_MS;
 
 /** What one node has said of the cluster in one response. */
@@ -26,6 +25,11 @@ export interface Picture {
   readonly hasWaited: boolean;
 }
 
+/** What a look needs of `Access`. */
+interface Reader {
+  read<Report>(path: string, signal: AbortSignal): Promise<Report>;
+}
+
 /**
  * Asks for the state of the cluster. During a deploy, a load balancer can pass a request to a node that has not joined
  * yet, is leaving, has ended, or has another token. Such a node cannot speak for the cluster, so the request is repeated
@@ -33,7 +37,7 @@ export interface Picture {
  *
  * @throws the last failure if no node has responded
  */
-export async function look(access: Access): Promise<Picture> {
+export async function look(access: Reader): Promise<Picture> {
   const done = new AbortController();
   const signal = AbortSignal.any([done.signal, AbortSignal.timeout(TIME_LIMIT_MS)]);
   const open = new Set<Promise<void>>();
@@ -59,8 +63,9 @@ export async function look(access: Access): Promise<Picture> {
     await Promise.race([...open.add(request), new Promise((resolve) => setTimeout(resolve, patienceMs))]);
   }
   await Promise.all(open);
-  if (picture === undefined) throw failure;
-  return picture;
+  if (picture !== undefined) return picture;
+  lastMs = TIME_LIMIT_MS;
+  throw failure;
 }
 
 /** The members for which the node may have waited. A member without a management says so at once. */
