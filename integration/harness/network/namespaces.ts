@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import type { Cleanup } from "../cleanup.ts";
 import type { ChildOptions } from "../processes/child.ts";
 import { run, which } from "../servers/run.ts";
@@ -19,10 +20,9 @@ export async function findNamespaces(): Promise<Namespaces> {
   return { description: (await run(["ip", "-V"])).trim() };
 }
 
-let made = 0;
-
+/** Random, because the namespaces of a killed run remain, and a later process can get its ID. */
 function nextName(kind: string): string {
-  return `rc${process.pid}-${kind}${++made}`;
+  return `rc-${kind}-${randomBytes(4).toString("hex")}`;
 }
 
 /** Creates a namespace that is deleted at the end. @returns its name */
