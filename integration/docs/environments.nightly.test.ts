@@ -1,4 +1,4 @@
-/** Plays the recipes of "Environments", and blue and green of "Deploys", with the service of the tutorial. */
+/** Plays the recipes of "Staging and previews", and blue and green of "Deploys", with the service of the tutorial. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
@@ -42,7 +42,7 @@ async function prepare(signal: AbortSignal) {
   return { admin, folder, otherUrl, production, start, step, url };
 }
 
-describe.skipIf(postgresWithClients === undefined)("the page on environments", { timeout: 180_000 }, () => {
+describe.skipIf(postgresWithClients === undefined)("the page on staging", { timeout: 180_000 }, () => {
   it("starts a preview that has the state of production, and does not change it", async ({ signal }) => {
     const { otherUrl, production, start, step } = await prepare(signal);
     await step("Dump production");

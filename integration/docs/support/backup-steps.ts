@@ -15,7 +15,7 @@ export interface Shell {
 
 /** Runs the commands below a heading of a page, by default that on backups. @throws Error with their error output */
 export async function follow(heading: string, { cwd, env, signal }: Shell, page = PAGE): Promise<void> {
-  const commands = page.split(`\n### ${heading}\n`)[1]?.match(/```sh\n(.*?)```/s)?.[1];
+  const commands = page.split(`## ${heading}\n`)[1]?.match(/```sh\n(.*?)```/s)?.[1];
   if (commands === undefined) throw new Error(`The page has no commands below "${heading}".`);
   const PATH = `${dirname(process.execPath)}${delimiter}${env?.PATH ?? process.env.PATH}`;
   const script = `rollcall() { node "$PROGRAM" "$@"; }\n${commands}`;
