@@ -146,6 +146,8 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
     await page.getByRole("button", { name: "Pause" }).click();
     expect(await minutePasses()).toBe(0);
     await page.getByRole("button", { name: "Continue" }).click();
+    // A look that is under way may still repeat its request.
+    await expect.poll(() => page.locator("#freshness").textContent()).toContain("Live");
     await page.evaluate(`Object.defineProperty(document, "hidden", { value: true, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"))`);
     expect(await minutePasses()).toBe(0);
