@@ -69,9 +69,10 @@ describe("the order of publishing", () => {
 describe("a release", () => {
   const MANIFEST = { name: "@rollcall/a", version: "1.0.0" };
 
-  /** A registry that gives these responses in turn, and removes each from the array. */
-  async function registryWith(responses: [status: number, body: object][]): Promise<NpmRegistry> {
-    const server = createServer((_request, response) => {
+  /** A registry that gives these responses in turn, removes each from the array, and adds its socket to the set. */
+  async function registryWith(responses: [status: number, body: object][], sockets = new Set()): Promise<NpmRegistry> {
+    const server = createServer((request, response) => {
+      sockets.add(request.socket);
       const [status, body] = responses.shift() ?? [500, {}];
       response.writeHead(status).end(JSON.stringify(body));
     });
@@ -88,6 +89,16 @@ describe("a release", () => {
     ];
     await (await registryWith(responses)).untilListed(MANIFEST, 1);
     expect(responses).toEqual([]);
+  });
+
+  it("keeps no connection, which the registry could close while npm runs", async () => {
+    const sockets = new Set();
+    const registry = await registryWith(
+      Array.from({ length: 3 }, () => [404, {}]),
+      sockets,
+    );
+    for (let asked = 0; asked < 3; asked++) await registry.find(MANIFEST);
+    expect(sockets.size).toBe(3);
   });
 
   it("does not take a failure of the registry for a missing package", async () => {

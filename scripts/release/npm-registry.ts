@@ -46,7 +46,9 @@ export class NpmRegistry {
    */
   async find({ name, version }: Manifest): Promise<Listed | undefined> {
     const url = `${this.#url}/${name.replace("/", "%2f")}`;
-    const response = await fetch(url, { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) }).catch((cause: Error) => {
+    // This process is blocked while npm runs, so it would miss that the registry closes a kept connection.
+    const options = { headers: { connection: "close" }, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) };
+    const response = await fetch(url, options).catch((cause: Error) => {
       throw new Error(`${url} does not respond: ${cause.cause ?? cause}`, { cause });
     });
     const body = await response.text();
