@@ -122,7 +122,8 @@ export class Child {
       for (;;) {
         const found = look();
         if (found !== undefined && found !== false) return found;
-        if (this.exit) throw new Error(`The process ended before ${what}. ${this}`);
+        if (this.exit)
+          throw new Error(`The process ended with ${this.exit.signal ?? this.exit.code} before ${what}. ${this}`);
         if (isLate) throw new WaitTimeoutError(`${withinMs} ms passed before ${what}. ${this}`);
         await new Promise<void>((resolve) => this.#waiting.add(resolve));
       }
