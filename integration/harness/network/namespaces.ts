@@ -20,7 +20,7 @@ export async function findNamespaces(): Promise<Namespaces> {
   return { description: (await run(["ip", "-V"])).trim() };
 }
 
-/** Random, because the namespaces of a killed run remain, and a later process can get its ID. */
+/** Random, because the namespaces of a killed run remain, and a later run can get the same process ID. */
 function nextName(kind: string): string {
   return `rc-${kind}-${randomBytes(4).toString("hex")}`;
 }
