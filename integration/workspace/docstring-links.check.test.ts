@@ -1,12 +1,12 @@
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { docstringOnSite, isSourceLink } from "../../docs/.vitepress/docstrings.ts";
-import { REPOSITORY } from "../../scripts/lib/workspace.ts";
+import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { temporaryFolder } from "../harness/cleanup.ts";
 
 const read = (...path: string[]) => readFileSync(join(REPOSITORY, ...path), "utf8");
-const paragraphs = globSync("docs/!(adapters|api|packages)/*.md", { cwd: REPOSITORY }).flatMap((page) =>
+const paragraphs = filesOf(REPOSITORY, "docs/*/*.md").flatMap((page) =>
   read(page)
     .split("\n\n")
     .map((text) => ({ page, text })),

@@ -64,15 +64,16 @@ export function entryPoints({ manifest }: WorkspacePackage): [specifier: string,
 /** The folders with a lock file of their own, which `npm ci` in the root does not install. */
 export const OTHER_PROJECTS = ["docs", "integration", "integration/toolchains"] as const;
 
+/** What `.gitignore` lists. */
+const INSTALLED_OR_GENERATED = [
+  "**/{node_modules,dist,.cache,coverage,*.tsbuildinfo,*.tgz}",
+  "docs/{CHANGELOG.md,adapters,api,packages}",
+  "packages/cluster/docs",
+];
+
 /** Files of a tree that match a pattern, relative and sorted, without installed and generated ones. */
 export function filesOf(root: string, pattern: string): string[] {
-  return globSync(pattern, {
-    cwd: root,
-    exclude: (path) =>
-      /(^|[\\/])(node_modules|dist|docs[\\/](adapters|api|packages)|packages[\\/]cluster[\\/]docs|\.cache|\.git)$/.test(
-        path,
-      ),
-  })
+  return globSync(pattern, { cwd: root, exclude: INSTALLED_OR_GENERATED })
     .map((path) => path.replaceAll("\\", "/"))
     .sort();
 }
