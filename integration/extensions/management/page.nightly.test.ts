@@ -136,8 +136,16 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
     await page.goto(cluster.pageOf(1));
     await expect.poll(() => page.locator("#verdict").textContent()).toContain(WELL);
     let requests = 0;
-    page.on("request", () => requests++);
+    const open = new Set<unknown>();
+    page.on("request", (request) => {
+      requests++;
+      open.add(request);
+    });
+    page.on("requestfinished", (request) => open.delete(request));
+    page.on("requestfailed", (request) => open.delete(request));
     const minutePasses = async () => {
+      // A look that is under way would repeat its request, if the minute passed before the response.
+      await expect.poll(() => open.size).toBe(0);
       requests = 0;
       await page.clock.runFor(60_000);
       return requests;
@@ -146,7 +154,6 @@ describe.skipIf(namespaces === undefined || chromium === undefined)("the page, o
     await page.getByRole("button", { name: "Pause" }).click();
     expect(await minutePasses()).toBe(0);
     await page.getByRole("button", { name: "Continue" }).click();
-    // A look that is under way may still repeat its request.
     await expect.poll(() => page.locator("#freshness").textContent()).toContain("Live");
     await page.evaluate(`Object.defineProperty(document, "hidden", { value: true, configurable: true });
       document.dispatchEvent(new Event("visibilitychange"))`);
