@@ -17,7 +17,7 @@ choose groups:
 ${SLOW_GROUPS.map((name) => `  --${name.padEnd(12)} ${GROUPS[name].about}`).join("\n")}
 
 Servers that are not installed are unpacked from Debian packages, without root, or built from Go modules if there is
-Go 1.24. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes half as long.
+Go 1.27. The first time takes half an hour; with micromamba, Kubernetes comes from conda-forge and it takes half as long.
 The servers are kept in .cache/servers, or in ROLLCALL_SERVER_CACHE. Network namespaces need root, and the packages
 iproute2 and nftables. Tests whose server is not available are skipped and listed at the end;
 ROLLCALL_REQUIRE=avahi,etcd-new makes that a failure.

@@ -22,8 +22,8 @@ export interface GoTool {
   readonly linkerFlags?: string;
 }
 
-/** The first version that can download a newer toolchain and supports tools in modules. */
-const LEAST_GO = 24;
+/** The version that the Go modules of this repository require. */
+const LEAST_GO = 27;
 /** Limits the memory of parallel compilers. */
 const MOST_AT_ONCE = 4;
 

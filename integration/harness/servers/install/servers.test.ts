@@ -135,7 +135,7 @@ async function programs(scripts: Readonly<Record<string, string>>) {
 }
 
 const GO = `case "$1" in
-  env) echo go1.26.8;;
+  env) echo go1.27.5;;
   build) while [ "$1" != -o ]; do shift; done; printf '#!/bin/sh\\necho built 1.2\\n' > "$2"; chmod +x "$2";;
 esac`;
 const TOOL = { name: "thing", module: "example.org/thing", version: "v1.2.0" };
@@ -159,7 +159,7 @@ describe("a program built from a Go module", () => {
   it.each([
     ["there is no toolchain", {}, "no go on the path"],
     ["the toolchain is too old", { go: "echo go1.22.1" }, "go1.22.1"],
-    ["it does not compile", { go: 'case "$1" in env) echo go1.26.8;; *) echo broken >&2; exit 1;; esac' }, "broken"],
+    ["it does not compile", { go: 'case "$1" in env) echo go1.27.5;; *) echo broken >&2; exit 1;; esac' }, "broken"],
   ])("causes an error with the reason if %s, and leaves no files", async (_, scripts, message) => {
     const { cache } = await programs(scripts);
     await expect(builtTool(TOOL, cache)).rejects.toThrow(message);
