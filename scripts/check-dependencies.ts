@@ -2,19 +2,12 @@
  * Reports imports, declarations and references that break the rules of `lib/dependency-rules.ts`, and import cycles
  * of files and of folders.
  */
-import { globSync } from "node:fs";
 import { checkDependencies, unusedRules } from "./lib/dependency-check.ts";
 import { outdatedFiles } from "./lib/derived-files.ts";
 import { folderCircles, importCircles } from "./lib/import-circles.ts";
-import { entryPoints, REPOSITORY, type WorkspacePackage, workspacePackages } from "./lib/workspace.ts";
+import { entryPoints, filesOf, REPOSITORY, type WorkspacePackage, workspacePackages } from "./lib/workspace.ts";
 
-const files = globSync(
-  ["packages/*/{src,test}/**/*.ts", "adapters/*/{src,test}/**/*.ts", "{integration,scripts}/**/*.ts"],
-  {
-    cwd: REPOSITORY,
-    exclude: ["**/node_modules/**"],
-  },
-).map((path) => path.replaceAll("\\", "/"));
+const files = filesOf(REPOSITORY, "{{packages,adapters}/*/{src,test},integration,scripts}/**/*.ts");
 const problems = [
   ...checkDependencies(REPOSITORY),
   ...[...outdatedFiles(REPOSITORY).keys()].map((file) => `${file} differs from the manifests. Run npm run format.`),

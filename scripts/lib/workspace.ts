@@ -64,17 +64,21 @@ export function entryPoints({ manifest }: WorkspacePackage): [specifier: string,
 /** The folders with a lock file of their own, which `npm ci` in the root does not install. */
 export const OTHER_PROJECTS = ["docs", "integration", "integration/toolchains"] as const;
 
-/** What `.gitignore` lists. */
+/** What `.gitignore` lists. Glob patterns would exclude nothing below a root whose name has brackets or braces. */
 const INSTALLED_OR_GENERATED = [
-  "**/{node_modules,dist,.cache,coverage,*.tsbuildinfo,*.tgz}",
-  "docs/{CHANGELOG.md,adapters,api,packages}",
-  "packages/cluster/docs",
+  /(^|\/)(node_modules|dist|\.cache|coverage)$/,
+  /^(docs\/(CHANGELOG\.md|adapters|api|packages)|packages\/cluster\/docs)$/,
+  /\.(tgz|tsbuildinfo)$/,
 ];
 
 /** Files of a tree that match a pattern, relative and sorted, without installed and generated ones. */
 export function filesOf(root: string, pattern: string): string[] {
-  return globSync(pattern, { cwd: root, exclude: INSTALLED_OR_GENERATED })
-    .map((path) => path.replaceAll("\\", "/"))
+  const withSlashes = (path: string) => path.replaceAll("\\", "/");
+  const exclude = (path: string) => INSTALLED_OR_GENERATED.some((rule) => rule.test(withSlashes(path)));
+  // Node.js does not pass the whole path of each matching file to `exclude`.
+  return globSync(pattern, { cwd: root, exclude })
+    .filter((path) => !exclude(path))
+    .map(withSlashes)
     .sort();
 }
 
