@@ -1,2 +1,2 @@
 /** The commit of the last release. Its nodes share a cluster with today's nodes, and its documented programs compile. */
-export const LAST_RELEASE = "c09c37f78";
+export const LAST_RELEASE = "d7087fd5a";

@@ -41,27 +41,15 @@ it("notifications of other services are ignored, and all listeners removed at th
   await expect.poll(() => session.eventNames()).toEqual([]);
 });
 
-it("a notification with a key yields the key, and only its repetition without a key is ignored", async () => {
+it("a notification yields its key, and one without a key counts also right after it", async () => {
   const { items, session, abort } = start(1);
   await items.next();
-  const notify = (processId: number, ...payloads: string[]) => {
-    for (const payload of payloads) session.emit("notification", { channel: 'the "table"', payload, processId });
+  const notify = (...payloads: string[]) => {
+    for (const payload of payloads) session.emit("notification", { channel: 'the "table"', payload, processId: 7 });
     return items.next();
   };
-  expect(await notify(7, "orders eu a:1", "orders fd00::9:1", "orders")).toEqual({ done: false, value: "fd00::9:1" });
-  expect(await notify(7, "orders")).toEqual({ done: false, value: undefined });
-  expect(await notify(7, "orders a:1")).toEqual({ done: false, value: "a:1" });
-  expect(await notify(8, "orders")).toEqual({ done: false, value: undefined });
-  abort.abort();
-});
-
-it("a later notification without a key counts, although its server process has sent one with a key before", async () => {
-  const { items, session, abort } = start(1);
-  await items.next();
-  session.emit("notification", { channel: 'the "table"', payload: "orders a:1", processId: 7 });
-  expect(await items.next()).toEqual({ done: false, value: "a:1" });
-  session.emit("notification", { channel: 'the "table"', payload: "orders", processId: 7 });
-  const nothing = new Promise((resolve) => setImmediate(resolve, "nothing"));
-  expect(await Promise.race([items.next(), nothing])).toEqual({ done: false, value: undefined });
+  expect(await notify("orders eu a:1", "orders fd00::9:1")).toEqual({ done: false, value: "fd00::9:1" });
+  expect(await notify("orders a:1", "orders")).toEqual({ done: false, value: "a:1" });
+  expect(await items.next()).toEqual({ done: false, value: undefined });
   abort.abort();
 });

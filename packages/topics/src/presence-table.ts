@@ -82,14 +82,10 @@ export class PresenceTable {
     this.#onChange({ ...present, change: before === undefined ? "joined" : "updated", count: ofKey.size });
   }
 
-  /**
-   * Ends an entry. Only for nodes of c09c37f78: an entry with a later number stays, because those nodes follow each update
-   * with the end of the number before it.
-   */
-  delete(node: string, id: number, number: number): void {
+  delete(node: string, id: number): void {
     const entries = this.#byNode.get(node);
     const entry = entries?.get(id);
-    if (entries === undefined || entry === undefined || entry.number > number) return;
+    if (entries === undefined || entry === undefined) return;
     entries.delete(id);
     if (entries.size === 0) this.#byNode.delete(node);
     const { present } = entry;
@@ -102,7 +98,7 @@ export class PresenceTable {
   /** Sets all entries of a node. */
   replace(node: string, entries: readonly Entry[]): void {
     const ids = new Set(entries.map(({ id }) => id));
-    for (const { id, number } of this.of(node)) if (!ids.has(id)) this.delete(node, id, number);
+    for (const { id } of this.of(node)) if (!ids.has(id)) this.delete(node, id);
     for (const entry of entries) this.set(entry);
   }
 }
