@@ -101,7 +101,7 @@ export const SEARCH_MUTANTS: readonly SearchMutant[] = [
     fault: "a read that accuses a node renews its claim",
     family: "failing writes of a",
     file: CLAIM,
-    edits: [["if (!isChallenged(record, this.#context.own.id)) ", ""]],
+    edits: [["if (!isBySuccessor(record?.accusation)) ", ""]],
   },
   {
     fault: "the only node keeps its claim without the lease",

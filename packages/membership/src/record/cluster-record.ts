@@ -162,22 +162,11 @@ export function isAccused(record: ClusterRecord | undefined, nodeId: string): bo
 
 /**
  * Whether an accusation comes from a process outside the cluster, which wants to take the cluster's place. Such an
- * accusation has no weight, so any member may replace it.
+ * accusation has no weight, so any member may replace it. The process counts its wait from such a record, so a read of
+ * it renews no permission to run.
  */
 export function isBySuccessor(accusation: Accusation | undefined): boolean {
   return accusation?.size === 0;
-}
-
-/**
- * Whether a new process may count its wait for a node from this record, so that a read of it renews no permission to run.
- */
-export function isChallenged(record: ClusterRecord | undefined, nodeId: string): boolean {
-  if (record?.accusation === undefined) return false;
-  // Only for nodes of c09c37f78: such a process goes on counting if a member replaces its accusation, and a second new
-  // process replaces the member's before the first has read it. If the member has ended and has named most members,
-  // those go on without a confirmation, so only their permission stops them.
-  const namesMost = 2 * Object.keys(record.accusation.accused).length > record.members.length;
-  return isBySuccessor(record.accusation) || (namesMost && isAccused(record, nodeId));
 }
 
 /** Returns the next revision of the record, with these changes. */
