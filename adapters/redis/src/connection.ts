@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { type Clock, type Endpoint, formatEndpoint } from "@rollcall/core";
-import { PasswordBackoff } from "@rollcall/core/adapter";
+import { abortable, PasswordBackoff } from "@rollcall/core/adapter";
 import {
   type Argument,
   type Command,
@@ -199,12 +199,11 @@ class Waits {
     if (this.#closed) throw this.#closed;
     const abort = new AbortController();
     const { signal } = abort;
-    const givenUp = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     const giveUp = (reason: Error) => abort.abort(reason);
     const timer = this.#clock.schedule(timeoutMs, () => giveUp(late()));
     this.#pending.add(giveUp);
     try {
-      return await Promise.race([givenUp, act(signal)]);
+      return await abortable(act(signal), signal);
     } finally {
       timer.cancel();
       this.#pending.delete(giveUp);

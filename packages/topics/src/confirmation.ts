@@ -1,6 +1,7 @@
 import { ActorError } from "@rollcall/cluster/extension";
 import type { ActorServices } from "@rollcall/cluster/internal";
 import type { Timer } from "@rollcall/core";
+import { abortable } from "@rollcall/core/internal";
 
 /** Waits until nodes have received one batch of messages. */
 export class Confirmation {
@@ -22,12 +23,7 @@ export class Confirmation {
   /** @returns the ids of the nodes @throws the reason of the signal; ActorError `TIMED_OUT` or `CONGESTED` */
   wait(signal: AbortSignal | undefined): Promise<ReadonlySet<string>> {
     const { promise } = this.#result;
-    if (signal === undefined) return promise;
-    return new Promise((resolve, reject) => {
-      const abort = () => reject(signal.reason);
-      signal.addEventListener("abort", abort, { once: true });
-      promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", abort));
-    });
+    return signal === undefined ? promise : abortable(promise, signal);
   }
 
   sent(to: string, isSent: boolean): void {

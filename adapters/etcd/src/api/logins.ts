@@ -1,4 +1,4 @@
-import { addAbortListener } from "node:events";
+import { abortable } from "@rollcall/core/adapter";
 import type { GrpcConnection, Metadata } from "../grpc/connection.js";
 import { GrpcError } from "../grpc/grpc-error.js";
 import type { EtcdUser } from "./etcd-api.js";
@@ -26,10 +26,7 @@ export class Logins {
       grpc.ended.throwIfAborted();
       const login = this.#pending.get(key) ?? authenticate(user, grpc).finally(() => this.#pending.delete(key));
       this.#pending.set(key, login);
-      const metadata = await new Promise<Metadata | undefined>((resolve, reject) => {
-        const listener = addAbortListener(grpc.ended, () => reject(grpc.ended.reason));
-        login.then(resolve, reject).then(() => listener[Symbol.dispose]());
-      });
+      const metadata = await abortable(login, grpc.ended);
       if (metadata) return metadata;
     }
   }

@@ -1,5 +1,5 @@
 import { systemClock } from "@rollcall/core";
-import { scheduleTimeout } from "@rollcall/core/adapter";
+import { abortable, scheduleTimeout } from "@rollcall/core/adapter";
 import { coded } from "../server/coded.js";
 import { toMysqlError } from "../server/failures.js";
 import type { Pool } from "../server/pool.js";
@@ -35,12 +35,12 @@ export class LongRead {
         // The first read fixes the moment, also for the table of alarms.
         await session.rows(`SELECT 1 FROM ${this.#part.tables.names[1]} LIMIT 1`);
       };
-      await untilAborted(signal, setUp);
+      await abortable(setUp(), signal);
     });
   }
 
   run<Result>(parent: AbortSignal, work: (session: Session) => Promise<Result>): Promise<Result> {
-    return this.#limited(parent, (signal) => untilAborted(signal, () => work(this.#session as Session)));
+    return this.#limited(parent, (signal) => abortable(work(this.#session as Session), signal));
   }
 
   /** Closes the connection, which ends the transaction in any state. @param silentSince as for {@link Pool.discard} */
@@ -49,7 +49,10 @@ export class LongRead {
     this.#connection = undefined;
   }
 
-  /** Gives `act` the timeout of a request. A failure ends the transaction. */
+  /**
+   * Gives `act` the timeout of a request. A failure ends the transaction. `act` has to obey the signal itself, because the
+   * driver takes none, and does not fail the statements of a connection that the adapter closes.
+   */
   async #limited<Result>(parent: AbortSignal, act: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     const { clock = systemClock, timeoutMs } = this.#part;
     const late = new AbortController();
@@ -58,6 +61,7 @@ export class LongRead {
     const timer = scheduleTimeout(clock, timeoutMs, timeOut);
     const startedAt = performance.now();
     try {
+      signal.throwIfAborted();
       return await act(signal);
     } catch (error) {
       this.end(signal.aborted ? startedAt : undefined);
@@ -66,16 +70,4 @@ export class LongRead {
       timer.cancel();
     }
   }
-}
-
-/** The driver takes no signal, and does not fail the statements of a connection that the adapter closes. */
-function untilAborted<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted();
-    const abort = () => reject(signal.reason);
-    signal.addEventListener("abort", abort);
-    void work()
-      .then(resolve, reject)
-      .finally(() => signal.removeEventListener("abort", abort));
-  });
 }

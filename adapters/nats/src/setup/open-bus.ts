@@ -1,11 +1,11 @@
 import { DiscoveryError, type Random } from "@rollcall/core";
-import { askServers, shuffled } from "@rollcall/core/adapter";
+import { abortable, askServers, shuffled } from "@rollcall/core/adapter";
 import { describeAuth } from "../bus/auth.js";
 import { authenticatorOf } from "../bus/authenticator.js";
 import type { OpenBus } from "../bus/bus.js";
 import { ClientBus } from "../bus/client-bus.js";
 import { connectError, isForAnother } from "../bus/failures.js";
-import { isWebSocket, openClient, orAborted } from "../bus/open-client.js";
+import { isWebSocket, openClient } from "../bus/open-client.js";
 import { type NatsTls, readTls, tlsFor } from "../bus/tls.js";
 import type { CheckedOptions } from "./options.js";
 
@@ -31,7 +31,7 @@ export function busOpener(name: string, all: string, random: Random, options: Ch
   }
   const credentials = describeAuth(auth);
   return async (signal, events, only, failed = new Map()) => {
-    const authenticator = auth && (await orAborted(authenticatorOf(auth, name), signal));
+    const authenticator = auth && (await abortable(authenticatorOf(auth, name), signal));
     const secure = tls && (await readTls(tls, name));
     const options = {
       name: `rollcall ${name}`,

@@ -1,5 +1,5 @@
 import type { Clock } from "@rollcall/core";
-import { DeadlineTimer, detached } from "@rollcall/core/internal";
+import { abortable, DeadlineTimer, detached } from "@rollcall/core/internal";
 
 /** A few requests may follow each other at once. After them, one is sent in each interval, in milliseconds. */
 const RATE = { burst: 4, intervalMs: 250 };
@@ -71,10 +71,7 @@ export class SharedRequest {
     const timer = this.#clock.schedule(TIMEOUT_MS, () => request.abort(new Error("the database did not respond")));
     let hasSucceeded = true;
     try {
-      await new Promise((resolve, reject) => {
-        signal.addEventListener("abort", () => reject(signal.reason));
-        this.#send(signal).then(resolve, reject);
-      });
+      await abortable(this.#send(signal), signal);
     } catch (error) {
       hasSucceeded = false;
       if (!this.#isStopped) this.#onError(error);
