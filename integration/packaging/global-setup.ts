@@ -3,14 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestProject } from "vitest/node";
 import { freePort } from "../harness/ports.ts";
-import { type NodeVersion, nodeVersions } from "./node-versions.ts";
 import { makeHome, startRegistry } from "./user.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
     /** The home folder of a user for whom `npm run registry` is running. It is removed after the tests. */
     home: string;
-    nodes: NodeVersion[];
   }
 }
 
@@ -19,7 +17,6 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
   const home = realpathSync(mkdtempSync(join(tmpdir(), "rollcall-user-")));
   await makeHome(home);
   project.provide("home", home);
-  project.provide("nodes", await nodeVersions(mkdtempSync(join(home, "node-"))));
   const registry = await startRegistry(home, await freePort());
   return async () => {
     await registry.stop();

@@ -21,15 +21,17 @@ export interface Manager {
 
 const home = inject("home");
 
+export const NPM: Manager = {
+  name: "npm",
+  add: "npm install",
+  addGlobal: "npm install --global",
+  execute: "npx",
+  create: "npm create",
+  node: "node",
+};
+
 export const MANAGERS: readonly Manager[] = [
-  {
-    name: "npm",
-    add: "npm install",
-    addGlobal: "npm install --global",
-    execute: "npx",
-    create: "npm create",
-    node: "node",
-  },
+  NPM,
   {
     name: "pnpm",
     add: "pnpm add",

@@ -12,7 +12,7 @@ import { DATABASES } from "../docs/support/tutorial-databases.ts";
 import { forTests, TUTORIAL } from "../docs/support/tutorial-service.ts";
 import { freePort } from "../harness/ports.ts";
 import { Child } from "../harness/processes/child.ts";
-import { MANAGERS, type Manager, Terminal } from "./managers.ts";
+import { NPM, Terminal } from "./managers.ts";
 import { run } from "./npm.ts";
 import { environmentOf } from "./user.ts";
 
@@ -27,7 +27,7 @@ const nodePackage = `node-${process.platform}-${process.arch}`;
 
 /** A terminal in which `node`, `npm` and `npx` are the newest ones. */
 function newTerminal(): Terminal {
-  const terminal = new Terminal(MANAGERS[0] as Manager);
+  const terminal = new Terminal(NPM);
   const programs = [join(tools, "node_modules", nodePackage, "bin"), join(tools, "node_modules/.bin")];
   Object.assign(terminal.env, ONLINE, { PATH: [...programs, terminal.env.PATH].join(delimiter) });
   return terminal;

@@ -4,6 +4,7 @@ import { build } from "esbuild";
 import { beforeAll, describe, expect, inject, it } from "vitest";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { Consumer } from "./consumer.ts";
+import { nodeVersions } from "./node-versions.ts";
 import { run } from "./npm.ts";
 import { PACKED, specifiersOf } from "./packed-packages.ts";
 
@@ -36,7 +37,7 @@ const RESULT = {
   version: PACKED.find(({ shortName }) => shortName === "management")?.manifest.version,
   simulated: 2,
 };
-const nodes = inject("nodes");
+const nodes = await nodeVersions();
 
 let project: Consumer;
 beforeAll(async () => {

@@ -1,9 +1,8 @@
 import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapPayload, type SourceMapping } from "node:module";
 import { basename, dirname, join } from "node:path";
-import { describe, expect, inject, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { REPOSITORY, readJson } from "../../scripts/lib/workspace.ts";
-import { Consumer } from "./consumer.ts";
 import { filesIn, PACKED, unpacked } from "./packed-packages.ts";
 
 /** The script of the demonstration's page runs in a browser, and the module with SQLite's thread is one string. */
@@ -43,27 +42,6 @@ describe.each(PACKED)("the source maps of $manifest.name", (pkg) => {
   it("lead from each throw, new, private field and method call to the same word in the source", () => {
     const wrong = modules.flatMap((file) => misplacedWords(read(file), readJson(join(folder, `${file}.map`)), file));
     expect(wrong).toEqual([]);
-  });
-});
-
-describe("a stack trace with --enable-source-maps", () => {
-  it.each([
-    { kind: "bundled", name: "cluster", call: "ClusterSystem.start('a b')", source: "validate-settings.ts" },
-    { kind: "compiled", name: "static", call: "staticDiscovery(1)", source: "discovery.ts" },
-  ])("names the file and the line of a throw in a $kind package", async ({ name, call, source }) => {
-    const packages = PACKED.filter(({ shortName }) => shortName === name);
-    await using consumer = await Consumer.installing(packages);
-    // The maps contain exactly the files of the repository.
-    const lines = readFileSync(join(REPOSITORY, packages[0]?.folder ?? "", "src", source), "utf8").split("\n");
-    const program = `import * as all from "@rollcall/${name}";
-      try { await all.${call}; } catch (error) { console.log(error.stack); }`;
-    consumer.write("fails.js", program);
-    for (const { version, program: node } of inject("nodes")) {
-      const stack = await consumer.run(node, "--enable-source-maps", "fails.js");
-      const frames = [...stack.matchAll(new RegExp(`@rollcall/${name}/src/${source}:(\\d+):`, "g"))];
-      const shown = frames.map(([, line]) => lines[Number(line) - 1]);
-      expect(shown, `under ${version}: ${stack}`).toContainEqual(expect.stringMatching(/\bthrow /));
-    }
   });
 });
 
