@@ -29,6 +29,23 @@ describe("the container of a system", () => {
     expect([world.registry.listing.length, container.isRegistered(CLUSTER_TOKENS.clock)]).toEqual([2, false]);
   });
 
+  it("leaves a singleton that the application has resolved first to the application's dispose", async () => {
+    await using world = new SimulatedCluster();
+    const dispose = vi.fn();
+    class Database {
+      readonly dispose = dispose;
+      readonly discovery = world.registry.discovery();
+    }
+    const container = foreignContainer().registerSingleton(Database);
+    container.register(JOIN_TOKENS.discovery, { useFactory: (own) => own.resolve(Database).discovery });
+    container.resolve(Database);
+    const system = await world.start({ configure: (settings) => Object.assign(settings, { container }) });
+    await world.clock.settle(system.shutdown());
+    expect(dispose).not.toHaveBeenCalled();
+    await container.dispose();
+    expect(dispose).toHaveBeenCalledOnce();
+  });
+
   it("announces in settings.discovery too, if another discovery is registered", async () => {
     await using world = new SimulatedCluster({ discovery: true });
     const other = new SimulatedRegistry({ clock: world.clock, random: world.random });
