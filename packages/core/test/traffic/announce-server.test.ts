@@ -1,3 +1,4 @@
+import cluster from "node:cluster";
 import { once } from "node:events";
 import { Agent, createServer, get, type IncomingMessage, type RequestListener, type Server } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
@@ -29,8 +30,13 @@ async function request(port: number): Promise<IncomingMessage> {
 /** A registry whose registrations fail with `outage` while that is set. */
 function registry(hints = {}) {
   const clock = new VirtualClock();
-  const state = { outage: undefined as DiscoveryError | undefined, listed: undefined as ServiceInstance | undefined };
+  const state = {
+    outage: undefined as DiscoveryError | undefined,
+    listed: undefined as ServiceInstance | undefined,
+    onWrite() {},
+  };
   const write = async (self: ServiceInstance | undefined) => {
+    state.onWrite();
     if (state.outage) throw state.outage;
     state.listed = self;
   };
@@ -100,6 +106,15 @@ describe("the address of a server", () => {
     await expect(acme.announce(server)).rejects.toMatchObject({ code: "MISCONFIGURED", message });
     expect((await acme.announce(server, { host: "127.0.0.1" })).isListed).toBe(true);
   });
+});
+
+it("a worker of node:cluster is listed under an id of its own, unless the option gives one", async () => {
+  const [server, acme] = [await listening(), registry()];
+  using _ = vi.spyOn(cluster, "isWorker", "get").mockReturnValue(true);
+  await acme.announce(server);
+  expect(acme.listed?.id).toBe(`127.0.0.1:${portOf(server)}:worker-${process.pid}`);
+  await acme.announce(await listening(), { id: "orders-1" });
+  expect(acme.listed?.id).toBe("orders-1");
 });
 
 describe("a server whose registry is away", () => {
@@ -177,6 +192,29 @@ describe("the readiness of a server", () => {
     server.emit(DRAINING);
     await announced.setReady(true);
     expect(acme.listed?.metadata).toEqual({ ready: "false" });
+  });
+
+  it("ends if the drain has begun before the announcement", async () => {
+    const [server, acme] = [await listening(), registry()];
+    await acme.announce(Object.assign(server, { [DRAINING]: true }));
+    expect(acme.listed?.metadata).toEqual({ ready: "false" });
+  });
+
+  it("ends if the drain begins while the registration is on its way", async () => {
+    const [server, acme] = [await listening(), registry()];
+    acme.onWrite = () => server.emit(DRAINING);
+    await acme.announce(server);
+    await acme.clock.advance(1);
+    expect(acme.listed?.metadata).toEqual({ ready: "false" });
+  });
+
+  it("is reported without the password in the error of its check", async () => {
+    const acme = registry();
+    const ready = () => Promise.reject(new Error("postgres://shop:hunter2@db.internal/orders refused"));
+    await acme.announce(await listening(), { ready });
+    const message = acme.report.mock.lastCall?.[0].message;
+    expect(message).toContain("db.internal/orders refused");
+    expect(message).not.toContain("hunter2");
   });
 
   it("is written only if it changes, or if its last write has failed", async () => {
