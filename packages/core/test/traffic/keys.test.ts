@@ -37,6 +37,22 @@ it("only the keys of an ejected instance move", async () => {
   expect(after.map((owner, at) => owner !== before[at])).toEqual(before.map((owner) => owner === 2));
 });
 
+it("a repeated call tries the instances in the order of its key, in each round", async () => {
+  const secondOwners = await ownersIn(clientOf(3));
+  const owners = await ownersIn(clientOf(4));
+  const keysOfLast = KEYS.filter((_, at) => owners[at] === 3);
+  for (const key of keysOfLast.slice(0, 10)) {
+    const tried: number[] = [];
+    const failing = ({ host }: { host: string }) => {
+      tried.push(Number(host.at(-1)));
+      throw new Error("503");
+    };
+    await expect(clientOf(4).call(failing, { key, attempts: 6 })).rejects.toThrow("503");
+    const order = [3, secondOwners[KEYS.indexOf(key)]];
+    expect([tried.slice(0, 2), tried.slice(4)]).toEqual([order, order]);
+  }
+});
+
 it("pick refuses an unknown option, and a key that is an object", async () => {
   for (const options of [{ affinity: "a" }, { key: {} }]) {
     await expect(clientOf(1).pick(options as never)).rejects.toMatchObject({ code: "INVALID_OPTION" });
