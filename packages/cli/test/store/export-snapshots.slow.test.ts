@@ -43,6 +43,17 @@ describe("an export of a store with snapshots", () => {
     expect([code, statesIn(out)]).toEqual([0, statesOf(BEFORE)]);
   });
 
+  it("has the records that were deleted after that moment, even if their type has no others", async () => {
+    const source = await TestStore.with(...BEFORE);
+    const snapshot = async () => {
+      const opened = await source.store.snapshot();
+      await source.put(...BEFORE.map((each) => ({ ...each, state: null, isLast: true })));
+      return opened;
+    };
+    const { code, out } = await exporting(source.module({ snapshot }));
+    expect([code, statesIn(out), await source.store.collections()]).toEqual([0, statesOf(BEFORE), []]);
+  });
+
   it("has no warning of sends while a node runs", async () => {
     const source = await TestStore.with(...SENDING, tenure(1));
     const { code, err } = await exporting(pausing(source, () => source.put(tenure(2))));
