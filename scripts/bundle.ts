@@ -30,6 +30,9 @@ for (const pkg of workspacePackages()) {
     entryPoints: entryPoints(pkg).map(([, source]) => source),
     outdir: "dist",
     chunkNames: "chunks/[name]-[hash]",
+    // A CommonJS file stays a file of its own, so that its `require` runs on demand.
+    loader: { ".cjs": "copy" },
+    assetNames: "chunks/[name]-[hash].lazy",
     bundle: true,
     // Makes chunks of what several entries share, and of what `import()` loads.
     splitting: true,

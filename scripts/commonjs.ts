@@ -25,7 +25,8 @@ const entries = packages.flatMap((pkg) =>
 
 // Chunks and renamed sources leave files behind.
 for (const { folder } of packages) {
-  for (const file of globSync(`${folder}/dist/**/*.{cjs,d.cts}`, { cwd: REPOSITORY })) rmSync(join(REPOSITORY, file));
+  const twins = globSync(`${folder}/dist/**/*.{cjs,d.cts}`, { cwd: REPOSITORY, exclude: ["**/*.lazy.cjs"] });
+  for (const file of twins) rmSync(join(REPOSITORY, file));
 }
 
 await build({
@@ -63,7 +64,7 @@ async function loadedBy(modules: readonly string[]): Promise<string[]> {
     metafile: true,
     write: false,
   });
-  return Object.keys(metafile.inputs);
+  return Object.keys(metafile.inputs).filter((file) => file.endsWith(".js"));
 }
 
 /** Converts each module alone, so that it keeps its place beside the files that it reads. */

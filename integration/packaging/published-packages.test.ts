@@ -48,7 +48,7 @@ function isBuilt(folder: string, path: string): boolean {
   // Files for Grafana and Prometheus.
   if (/^(grafana|prometheus)\//.test(path)) return folder === "packages/management";
   // scripts/bundle.ts writes shared code into chunks with a hash in their names.
-  if (/^dist\/chunks\/[\w-]+-[0-9A-Z]{8}\.(c?js|js\.map)$/.test(path)) return true;
+  if (/^dist\/chunks\/[\w-]+-[0-9A-Z]{8}\.(c?js|js\.map|lazy\.cjs)$/.test(path)) return true;
   const source = /^dist\/(.+?)(\.d\.c?ts|\.c?js|\.js\.map)$/.exec(path)?.[1];
   return source !== undefined && existsSync(join(REPOSITORY, folder, "src", `${source}.ts`));
 }

@@ -22,13 +22,7 @@ const system = await ClusterSystem.start("agent", (settings) => {
   if (DATABASE_URL) settings.withoutRegistry = "continue";
   if (!DATABASE_URL) settings.node.port = 0; // any free port, which the other processes learn from the backend
 });
-// `onStart` reads the storage, but keeps no copy in a field. So a method that throws need not restart the chat.
-const chats = entities(system).host("chat", {
-  actor: Chat,
-  store: true,
-  maxAlarmAttempts: 5,
-  restartsAfterUndo: false,
-});
+const chats = entities(system).host("chat", { actor: Chat, store: true, maxAlarmAttempts: 5 });
 
 async function sendEvents(key: string, from: number, response: ServerResponse): Promise<void> {
   const closed = new AbortController();

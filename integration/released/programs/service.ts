@@ -1,6 +1,6 @@
 /**
  * A server or a client of a service on PostgreSQL: `service.ts SETUP`. It calls all the time, until it is asked to leave.
- * It uses only what the docs of the last release show, so that it runs with the packages of both releases.
+ * It uses only what the last release has or ignores, so that it runs with the packages of both releases.
  */
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -61,6 +61,35 @@ class Stored extends DistributedActor.with("add") {
   }
 }
 
+/** Keeps its count in a field, which a declined payment changes before it is undone. */
+class Wallet extends DistributedActor.with("add", "decline") {
+  #count = 0;
+
+  override onStart(): void {
+    this.#load();
+  }
+
+  /** The last release never calls it, and restarts the instance instead. */
+  override onWritesUndone(): void {
+    this.#load();
+  }
+
+  add(amount: number): number {
+    this.#count += amount;
+    this.context.storage.set("count", this.#count);
+    return this.#count;
+  }
+
+  decline(): void {
+    this.add(500);
+    throw Object.assign(new Error("The payment is declined."), { expected: true });
+  }
+
+  #load(): void {
+    this.#count = this.context.storage.get<number>("count") ?? 0;
+  }
+}
+
 class Ledger extends Stored {
   onActivate(): void {
     say({ kind: "started", at: now() });
@@ -105,6 +134,7 @@ function host() {
   });
   return {
     stored: entities(system).host("stored", { actor: Stored, store: true, exposeValues: true }),
+    wallets: entities(system).host("wallet", { actor: Wallet, store: true }),
     handedOver: entities(system).host("handed-over", HandedOver),
     ledger: system.singleton.host("ledger", { actor: Ledger, store: true }),
   };
@@ -113,17 +143,23 @@ function host() {
 function proxy() {
   return {
     stored: entities(system).proxy("stored", Stored),
+    wallets: entities(system).proxy("wallet", Wallet),
     handedOver: entities(system).proxy("handed-over", HandedOver),
     ledger: system.singleton.proxy("ledger", Ledger),
   };
 }
 
-const { handedOver, ledger, stored } = role === "server" ? host() : proxy();
+const { handedOver, ledger, stored, wallets } = role === "server" ? host() : proxy();
 const counters = new Map<string, (amount: number) => Promise<number>>([["singleton", (amount) => ledger.add(amount)]]);
 for (const key of KEYS) {
   counters.set(`stored ${key}`, (amount) => stored.get(key).add(amount));
   counters.set(`handed-over ${key}`, (amount) => handedOver.get(key).add(amount));
 }
+counters.set("wallet", async (amount) => {
+  const wallet = wallets.get("ada");
+  await wallet.decline().catch((error) => (/payment is declined/.test(error.message) ? undefined : Promise.reject(error)));
+  return await wallet.add(amount);
+});
 
 const news = topic<{ from: string; number: number }>(system, "news");
 const subscription = news.subscribe();

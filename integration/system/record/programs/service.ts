@@ -48,6 +48,8 @@ class Counter extends DistributedActor.with("add", "read") {
     return setup.host;
   }
 
+  override onWritesUndone(): void {}
+
   read(): number {
     return setup.hasStore ? (this.context.storage.get<number>("count") ?? 0) : this.#unstored;
   }

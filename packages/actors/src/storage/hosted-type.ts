@@ -37,7 +37,6 @@ export interface HostedActor {
   readonly stored: StoredInstance | undefined;
   readonly cell: { readonly waiting: number; readonly isQueried?: boolean };
   readonly isIdle: boolean;
-  startsAgain: true | undefined;
   passivate(): void;
   halt(): void;
   abandon(): void;

@@ -10,6 +10,7 @@ class Counter extends DistributedActor.with("add", "saveLater") {
   add(): number {
     return ++this.count;
   }
+  override onWritesUndone(): void {}
   saveLater(): void {
     late = () => this.context.storage.set("count", this.count);
   }

@@ -42,6 +42,10 @@ export class Box extends DistributedActor.with("run", "add", "follow") {
     this.#world.onStop?.(this.context.storage, this.context);
   }
 
+  override onWritesUndone(): void | Promise<void> {
+    return this.#world.onWritesUndone?.(this.context.storage, this.context);
+  }
+
   onAlarm(name: string, attempt: AlarmAttempt): unknown {
     const { id, storage } = this.context;
     this.#world.fired.push({ key: this.#key, name, at: this.context.now(), host: id.node.host });
@@ -91,6 +95,7 @@ export class StoredWorld extends Simulation {
   onActivate: Script | undefined;
   onPassivate: Script | undefined;
   onStop: Script | undefined;
+  onWritesUndone: Script<void | Promise<void>> | undefined;
   onAlarm: ((storage: DurableStorage, name: string, key: string, attempt: AlarmAttempt) => unknown) | undefined;
   onSendFailed: ((storage: DurableStorage, send: FailedSend) => unknown) | undefined;
   /** Stands between a node and the store. */

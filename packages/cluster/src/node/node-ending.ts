@@ -19,7 +19,10 @@ export interface Termination {
    * was called.
    */
   readonly reason: "left" | "downed";
-  /** Number of singletons and entities whose states the node could not hand over. Missing if there are none. */
+  /**
+   * Number of singletons and entities whose states the node could not hand over, or whose `onStop` has lost its writes.
+   * Missing if there are none.
+   */
   readonly lostStates?: number;
 }
 

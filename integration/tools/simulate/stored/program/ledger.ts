@@ -80,6 +80,8 @@ export class Ledger extends DistributedActor.with(...METHODS, { queries: ["query
     this.#scene.instances.starts(this.#instance);
   }
 
+  override onWritesUndone(): void {}
+
   onPassivate(): undefined {
     if (BUSY_KEYS.includes(this.#key) && this.#happens(0.3)) this.#write();
   }

@@ -76,6 +76,15 @@ export abstract class DistributedActor<Methods extends string = never> {
   protected onStart?(): void | Promise<void>;
   /** Called when the actor stops, after its current call has ended. No other hook follows. */
   protected onStop?(): void | Promise<void>;
+  /**
+   * Called in an entity or a singleton with a store when a method or an alarm has thrown, and a write of it was undone or
+   * refused. An undo restores no field, so reset or reload here each field that copies stored data. `host` refuses a
+   * class that has a changing field and lacks this hook. Leave the hook empty if no field is a copy.
+   *
+   * Calls, queries and the stop hooks wait until the hook has finished. The instance restarts from the store if the hook
+   * throws or outlasts `hookTimeoutMs`, or if other code writes while the hook awaits.
+   */
+  protected onWritesUndone?(): void | Promise<void>;
   /** Called when an actor that this actor watches terminates. The hook waits in the mailbox like a call. */
   protected terminated?(termination: ActorTermination): void | Promise<void>;
 }

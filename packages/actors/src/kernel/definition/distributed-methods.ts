@@ -24,7 +24,7 @@ export interface SchemaIssue {
 export interface DistributedOptions {
   /** A schema for each parameter. Calls that do not match fail with `INVALID_ARGUMENTS`. Default: no validation. */
   readonly parameters?: readonly StandardSchema[] | undefined;
-  /** Whether the method only reads. A query runs beside the mailbox, and must assign no field. Default `false`. */
+  /** Whether the method only reads. A query runs beside the mailbox, and must fill no cache. Default `false`. */
   readonly query?: boolean | undefined;
 }
 
@@ -86,7 +86,7 @@ interface ActorStatics {
 const TABLES = new WeakMap<object, MethodTable>();
 
 /** Names with another meaning: for references, for JavaScript, or for the lifecycle of actors. */
-const RESERVED = /^(then|constructor|toJSON|toString|onStart|onStop|terminated)$/;
+const RESERVED = /^(then|constructor|toJSON|toString|onStart|onStop|onWritesUndone|terminated)$/;
 
 /** For a class that this node runs. @throws ActorError `INVALID_ACTOR` if the marks do not match the methods */
 export function methodTable(actor: ActorClass): MethodTable {

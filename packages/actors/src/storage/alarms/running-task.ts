@@ -111,10 +111,7 @@ export class RunningTask implements TaskInProgress {
   #end(thrown: { readonly error: unknown } | undefined): Awaited<TaskInProgress["over"]> {
     const { clock, instance, onEnd, onFailure } = this.#context;
     const [name, alarm] = this.#begun;
-    const { taint } = instance.draft;
-    // A refused call of the task itself fails the task, although that call also restarts the instance.
-    const isRefused = taint?.isOfFields === true && instance.attempts.isOfMethod(thrown?.error);
-    const wasAborted = !isRefused && (this.#controller.signal.aborted || taint !== undefined);
+    const wasAborted = this.#controller.signal.aborted || instance.draft.taint !== undefined;
     instance.contents.runningTasks?.delete(name);
     // Abort the signal even after a normal end. The task may have left something running that listens to it.
     this.abort();
@@ -126,12 +123,12 @@ export class RunningTask implements TaskInProgress {
     if (instance.failure !== undefined) return "aborted";
     // If the instance has to restart soon after the run began, count a failure and back off, because the task may cause
     // that restart each time.
-    if (taint !== undefined && !isRefused && this.hasBegun && this.runningMs < YOUNG_MS)
+    if (instance.draft.taint !== undefined && this.hasBegun && this.runningMs < YOUNG_MS)
       instance.attempts.fail(this.#begun);
     else if (wasAborted) this.#store(Object.assign(alarm, takenBack));
     else if (thrown !== undefined) {
       onFailure(thrown.error);
-      instance.attempts.fail(this.#begun, thrown.error);
+      instance.attempts.fail(this.#begun);
     } else if (instance.draft.touched !== undefined && instance.attempts.isCurrent(this.#begun)) {
       // This task or other work has read an uncommitted write of a running method, and the task may have ended because
       // of what it has read. So the deletion of the task joins that method's writes, and is undone if the method

@@ -1,244 +1,232 @@
-import {
-  DistributedActor,
-  type DurableStorage,
-  type HostStorageOptions,
-  startTask,
-  type TaskRun,
-} from "@rollcall/cluster/actors";
+import { DistributedActor, type DurableStorage, replaceEntry, startTask, withOptions } from "@rollcall/cluster/actors";
 import { sleep } from "@rollcall/core";
 import { entities } from "@rollcall/entities";
-import { type Subscription, topic } from "@rollcall/topics";
 import { describe, expect, it } from "vitest";
 import { type Script, StoredWorld } from "../../support/stored-world.js";
 
 const declined = () => Object.assign(new Error("declined"), { expected: true });
-const TOO_LARGE = "x".repeat(2_000_000);
+const TOO_LARGE = "x".repeat(20_000_000);
 
 /** A method that writes a value, and then throws. */
-const refused =
-  (name: string): Script =>
-  (storage) => {
-    storage.set(name, 1);
-    throw declined();
-  };
+const refused: Script = (storage) => {
+  storage.set("cents", 1);
+  throw declined();
+};
 
-/** One entity, whose start hook reads the value "cents" and the list "lines". */
-async function started(spec: Pick<HostStorageOptions, "restartsAfterUndo"> = {}) {
-  const world = new StoredWorld(spec);
-  world.onActivate = (storage) => [storage.get("cents"), storage.list("lines").length];
-  const { boxes, system } = await world.add();
-  const box = boxes.get("ada");
-  const warnings = (text: string) => world.logged.filter(({ message }) => String(message).includes(text));
-  return Object.assign(world, { box, boxes, system, warnings });
+function flushed(storage: DurableStorage): Promise<void> {
+  storage.set("title", 1);
+  return storage.flush();
 }
 
-describe("a field that a start hook fills", () => {
-  class Wallet extends DistributedActor.with("pay") {
-    #cents = 0;
+/** One entity, and what each call of its hook has found in the storage. */
+async function started(spec: ConstructorParameters<typeof StoredWorld>[0] = {}) {
+  const world = new StoredWorld(spec);
+  const resets: unknown[] = [];
+  world.onWritesUndone = (storage) => void resets.push(storage.get("cents"));
+  const { boxes, system } = await world.add();
+  const logs = (text: string) => world.logged.filter(({ message }) => String(message).includes(text));
+  return Object.assign(world, { box: boxes.get("ada"), boxes, logs, resets, system });
+}
 
-    protected override onStart(): void {
-      this.#cents = this.context.storage.get<number>("cents") ?? 1_000;
-    }
+describe("onWritesUndone", () => {
+  type Write = (storage: DurableStorage, world: Awaited<ReturnType<typeof started>>) => unknown;
 
-    pay(cents: number, isDeclined = false): number {
-      this.#cents -= cents;
-      this.context.storage.set("cents", this.#cents);
-      if (isDeclined) throw declined();
-      return this.#cents;
-    }
-  }
-
-  it.for(["an entity", "a singleton"])("does not bring an undone write of %s back", async (kind) => {
-    await using world = new StoredWorld();
-    const system = await world.start();
-    const spec = { actor: Wallet, store: world.storeOf(system) };
-    const wallet =
-      kind === "an entity" ? entities(system).host("wallet", spec).get("ada") : system.singleton.host("wallet", spec);
-    const [refusal, next] = await world.outcome(Promise.allSettled([wallet.pay(500, true), wallet.pay(1)]));
-    expect([refusal, next]).toMatchObject([{ reason: { remote: { message: "declined" } } }, { value: 999 }]);
-  });
-});
-
-describe("a method that throws", () => {
-  type Write = (storage: DurableStorage) => unknown;
-
-  it.for<[string, restarts: number, Write, restartsAfterUndo?: boolean]>([
-    ["a value that the start hook has read", 1, (storage) => storage.set("cents", 1)],
-    ["a list that the start hook has read", 1, (storage) => storage.list("lines").append(1)],
-    ["a value that the storage refuses", 1, (storage) => storage.set("cents", TOO_LARGE)],
-    ["an entry that the storage refuses", 1, (storage) => storage.list("lines").append(() => {})],
-    ["another value", 0, (storage) => storage.set("title", 1)],
-    ["a value that it has read itself", 0, (storage) => storage.set("title", storage.get("title") ?? 1)],
-    ["nothing", 0, (storage) => storage.get("cents")],
+  it.for<[string, calls: number, Write]>([
+    ["has set a value", 1, (storage) => storage.set("cents", 1)],
+    ["has appended to a list", 1, (storage) => storage.list("lines").append(1)],
+    ["has tried a value that is too large", 1, (storage) => storage.set("cents", TOO_LARGE)],
+    ["has tried an entry that cannot be stored", 1, (storage) => storage.list("lines").append(() => {})],
+    ["has tried to replace an entry", 1, (storage) => replaceEntry(storage.list("lines"), 7, 1)],
+    ["has tried an alarm in the past", 1, (storage) => storage.setAlarm("soon", 5)],
+    ["has tried a task without a name", 1, (storage) => startTask(storage, "")],
+    ["has tried a send that is too large", 1, (storage, { box }) => storage.send(box).run(TOO_LARGE as never)],
     [
-      "a value that it has flushed",
-      0,
-      (storage) => {
-        storage.set("cents", 1);
-        return storage.flush();
-      },
+      "has tried a value, and has flushed another",
+      1,
+      (storage) =>
+        Promise.try(() => storage.set("cents", TOO_LARGE)).catch(() => flushed(storage)),
     ],
-    ["another value, with restartsAfterUndo: true,", 1, (storage) => storage.set("title", 1), true],
-    ["nothing, with restartsAfterUndo: true,", 0, () => {}, true],
-    [
-      "a value that the start hook has read, with restartsAfterUndo: false,",
-      0,
-      (storage) => storage.set("cents", 1),
-      false,
-    ],
-  ])("after it has written %s causes %i restarts", async ([, restarts, write, restartsAfterUndo]) => {
-    await using world = await started({ restartsAfterUndo });
-    await world.run(world.box, async (storage) => {
-      await write(storage);
+    ["has only read", 0, (storage) => storage.get("cents")],
+    ["has flushed its write", 0, flushed],
+  ])("after the error of a method that %s is called %i times", async ([, calls, write]) => {
+    await using world = await started();
+    const script = world.script(async (storage) => {
+      await write(storage, world);
       throw declined();
     });
-    expect(await world.outcome(world.box.add())).toBe(1);
-    expect([world.starts.length - 1, world.warnings("a field may hold").length]).toEqual([restarts, restarts]);
+    await world.outcome(world.box.run(script));
+    await world.outcome(withOptions(world.box, { idempotencyKey: "one" }).run(script));
+    expect([world.resets, world.starts]).toEqual([Array(2 * calls).fill(undefined), ["ada"]]);
   });
 
-  it("loses nothing that onStop saves, if the start hook has read another value", async () => {
+  it.for([
+    ["has written", 2],
+    ["has not written", 0],
+  ] as const)("after two errors of an alarm that %s is called %i times", async ([, calls]) => {
+    await using world = await started({ maxAlarmAttempts: 2 });
+    world.onAlarm = (storage) => {
+      if (calls > 0) storage.set("cents", 1);
+      throw declined();
+    };
+    await world.run(world.box, (storage, context) => storage.setAlarm("mail", context.now() + 100));
+    await world.clock.advance(20_000);
+    expect([world.fired.length, world.resets.length]).toEqual([2, calls]);
+  });
+
+  it.for(["onActivate", "onStop"] as const)("does not follow an error of %s, which ends the instance", async (hook) => {
     await using world = await started();
-    world.onStop = (storage) => storage.set("text", "a long letter");
-    await world.run(world.box, refused("title"));
+    world[hook] = refused;
     await world.run(world.box, (_, context) => void context.stop());
     await world.clock.advance(1_000);
-    expect(world.stored("ada")).toEqual({ text: "a long letter" });
+    expect([world.starts.length, world.resets]).toEqual([1, []]);
   });
 
-  it("keeps onStop from storing the undone write, and the log names the value", async () => {
-    await using world = await started();
-    world.onStop = (storage) => storage.set("cents", 1);
-    await world.run(world.box, refused("cents"));
-    await world.clock.advance(1_000);
-    expect(world.stored("ada")).toBeUndefined();
-    expect(world.warnings("a write is not stored")).toMatchObject([{ item: 'the value "cents"' }]);
-  });
-});
-
-describe("after a restart for its fields, an entity", () => {
-  it("subscribes again without a call", async () => {
-    await using world = await started();
-    const [news, heard] = [topic<string>(world.system, "news"), [] as string[]];
-    let subscription: Subscription<string> | undefined;
-    const listen = async (events: Subscription<string>) => {
-      for await (const event of events) if (event.kind !== "gap") heard.push(event.value);
-    };
-    world.onActivate = (storage) => {
-      storage.get("cents");
-      subscription = news.subscribe();
-      void listen(subscription);
-    };
-    world.onStop = () => void subscription?.[Symbol.asyncDispose]();
-    for (const message of ["at once", "after a pause"]) {
-      await world.run(world.box, refused("cents"));
-      await world.clock.advance(message === "at once" ? 100 : 1_100);
-      await world.outcome(news.publish(message));
-      await world.clock.advance(100);
-    }
-    expect([heard, world.starts.length]).toEqual([["at once", "after a pause"], 3]);
-  });
-
-  it("backs off if its start hook causes the refused call", async () => {
-    await using world = await started();
-    world.onActivate = (storage) => {
-      storage.get("cents");
-      world.call(world.box, refused("cents")).catch(() => {});
-    };
-    await world.outcome(world.box.add());
-    await world.clock.advance(300_000);
-    expect(world.starts.length).toBeGreaterThan(5);
-    expect(world.starts.length).toBeLessThan(15);
-  });
-
-  it("stays stopped if it is erased during its pause", async () => {
-    await using world = await started();
-    await world.run(world.box, refused("cents"));
-    await world.run(world.box, (storage) => storage.set("title", 1));
-    await world.clock.advance(100);
-    await world.run(world.box, refused("cents"));
-    await world.clock.advance(100);
-    await world.outcome(world.boxes.erase("ada"));
-    await world.clock.advance(10_000);
-    expect(world.starts).toHaveLength(2);
-  });
-
-  it.for(["a method that has called stop()", "onStop"])("stays stopped if %s has thrown", async (thrower) => {
-    await using world = await started();
-    if (thrower === "onStop") world.onStop = refused("cents");
-    await world.run(world.box, (storage, context) => {
-      void context.stop();
-      if (thrower !== "onStop") refused("cents")(storage, context);
+  it("runs again if a second call of a reentrant actor loses a write while it awaits", async () => {
+    await using world = await started({ reentrant: true });
+    const ends: number[] = [];
+    world.onWritesUndone = async () => void ends.push(await sleep(world.clock, 100).then(() => world.now));
+    const late = world.call(world.box, async (storage) => {
+      await sleep(world.clock, 50);
+      storage.set("cents", TOO_LARGE);
     });
-    await world.clock.advance(10_000);
-    expect(world.starts).toHaveLength(1);
+    await world.outcome(Promise.allSettled([late, world.call(world.box, refused)]));
+    await world.clock.advance(1_000);
+    expect([ends.length, world.starts.length]).toEqual([2, 1]);
   });
 });
 
-it("the refused calls of others do not take the last attempt of a task", async () => {
-  await using world = new StoredWorld();
-  class Export extends DistributedActor.with("begin", "rename") {
-    begin(): void {
-      startTask(this.context.storage, "export");
-    }
+describe("a copy that loads slowly", () => {
+  async function opened(reload: (load: () => Promise<void>) => Promise<void>, kind = "an entity", reentrant = false) {
+    const world = await started();
+    let starts = 0;
+    class Wallet extends DistributedActor.with("pay", "payLater", "leave", { queries: ["cents"] }) {
+      #cents = 0;
 
-    rename(): void {
-      refused("name")(this.context.storage, this.context);
-    }
+      override async onStart(): Promise<void> {
+        this.#cents = Number.NaN;
+        await sleep(world.clock, 50);
+        this.#cents = this.context.storage.get<number>("cents") ?? 1_000;
+      }
 
-    async onTask(_: string, { signal }: TaskRun): Promise<void> {
-      await sleep(world.clock, 5_000, signal);
-      signal.throwIfAborted();
-      this.context.storage.set("isDone", true);
+      onActivate(): void {
+        starts++;
+      }
+
+      override onWritesUndone(): Promise<void> {
+        return reload(() => this.onStart());
+      }
+
+      override onStop(): void {
+        this.pay(0);
+      }
+
+      pay(cents: number, isDeclined = false): number {
+        this.#cents -= cents;
+        this.context.storage.set("cents", this.#cents);
+        if (isDeclined) throw declined();
+        return this.#cents;
+      }
+
+      payLater(): void {
+        this.context.clock.schedule(20, () => this.pay(0));
+      }
+
+      leave(): void {
+        void this.context.stop();
+        this.pay(500, true);
+      }
+
+      cents(): number {
+        return this.#cents;
+      }
     }
+    const { system } = world;
+    const spec = { actor: Wallet, store: world.storeOf(system), hookTimeoutMs: 2_000, reentrant };
+    const wallet =
+      kind === "an entity" ? entities(system).host("wallet", spec).get("ada") : system.singleton.host("wallet", spec);
+    await world.outcome(wallet.pay(100));
+    return Object.assign(world, { wallet, instances: () => starts });
   }
-  const system = await world.start();
-  const spec = { actor: Export, store: world.storeOf(system), restartsAfterUndo: true, maxAlarmAttempts: 1 };
-  const order = entities(system).host("box", spec).get("ada");
-  await world.outcome(order.begin());
-  for (let second = 0; second < 5; second++) {
+
+  it.for([
+    ["an entity", false],
+    ["an entity", true],
+    ["a singleton", false],
+  ] as const)("is whole before the next call and query of %s (reentrant: %s)", async ([kind, reentrant]) => {
+    await using world = await opened((load) => load(), kind, reentrant);
+    const { wallet } = world;
+    const refusal = wallet.pay(500, true).catch((error) => Promise.all([error.remote.message, wallet.cents()]));
+    const [[message, queried], next] = await world.clock.settle(Promise.all([refusal, wallet.pay(0)]));
+    expect([message, queried, next, world.instances()]).toEqual(["declined", 900, 900, 1]);
+  });
+
+  it("is whole before onStop saves it", async () => {
+    await using world = await opened((load) => load());
+    await world.outcome(world.wallet.leave());
     await world.clock.advance(1_000);
-    await world.outcome(order.rename());
-  }
-  await world.clock.advance(120_000);
-  expect(world.stored("ada")).toEqual({ isDone: true });
+    expect([await world.outcome(world.wallet.cents()), world.logs("not stored")]).toEqual([900, []]);
+  });
+
+  it("is not stored by a timer that writes meanwhile, and the log names the dropped value", async () => {
+    await using world = await opened((load) => load());
+    await world.outcome(Promise.all([world.wallet.payLater(), world.wallet.pay(500, true)]));
+    await world.clock.advance(1_000);
+    expect([await world.outcome(world.wallet.cents()), world.instances()]).toEqual([900, 2]);
+    expect(world.logs("a write is not stored")).toMatchObject([{ item: 'the value "cents"' }]);
+  });
+
+  it.for<[string, () => Promise<void>]>([
+    ["has not ended", () => new Promise(() => {})],
+    ["has thrown", () => Promise.reject(new Error("a bug"))],
+    [
+      "has thrown",
+      () => {
+        throw new Error("a bug");
+      },
+    ],
+  ])("is loaded by a new instance if the hook %s", async ([why, reload]) => {
+    await using world = await opened(reload);
+    const { wallet } = world;
+    const refusal = wallet.pay(500, true).catch((error) => Promise.all([error.remote.message, wallet.cents()]));
+    expect(await world.clock.settle(Promise.all([refusal, wallet.pay(0)]))).toEqual([["declined", 900], 900]);
+    expect([world.instances(), world.logs(`onWritesUndone ${why}`).length]).toEqual([2, 1]);
+  });
 });
 
-it.for([0, 15_000])("a task whose own call is refused after %i ms has no more attempts than others", async (workMs) => {
-  await using world = new StoredWorld();
-  const events: string[] = [];
-  class Export extends DistributedActor.with("begin", "rename") {
-    begin(): void {
-      startTask(this.context.storage, "export");
-    }
+describe("an onStop that throws after a write", () => {
+  const saveAndThrow: Script = (storage) => {
+    storage.set("text", "a long letter");
+    storage.list("lines").append(1);
+    throw new Error("the connection is closed already");
+  };
 
-    rename(): void {
-      refused("name")(this.context.storage, this.context);
-    }
+  it("is logged with what was undone, also after an idle stop", async () => {
+    await using world = await started({ idleMs: 1_000 });
+    world.onStop = saveAndThrow;
+    await world.outcome(world.box.add());
+    await world.clock.advance(10_000);
+    expect(world.logs("onStop")).toMatchObject([{ key: "ada", undone: ['the value "text"', 'the list "lines"'] }]);
+  });
 
-    async onTask(): Promise<void> {
-      events.push("run");
-      await sleep(world.clock, workMs);
-      await this.context.entity(Export, "ada").rename();
-    }
-
-    onTaskFailed(): void {
-      events.push("failed");
-    }
-  }
-  const system = await world.start();
-  const spec = { actor: Export, store: world.storeOf(system), restartsAfterUndo: true, maxAlarmAttempts: 2 };
-  await world.outcome(entities(system).host("box", spec).get("ada").begin());
-  await world.clock.advance(300_000);
-  expect(events).toEqual(["run", "run", "failed"]);
+  it("counts as a lost state in a leave, unlike one that has written nothing", async () => {
+    await using world = await started();
+    world.onStop = (storage, context) => {
+      if (context.key === "ada") saveAndThrow(storage, context);
+      throw new Error("the connection is closed already");
+    };
+    await world.outcome(Promise.all([world.box.add(), world.boxes.get("bob").add()]));
+    await world.clock.settle(world.system.shutdown());
+    expect(await world.system.terminated).toMatchObject({ lostStates: 1 });
+  });
 });
 
-it("the log has the error of an onSendFailed that restarts its instance", async () => {
+it("the log has the error of an onSendFailed whose write is undone", async () => {
   await using world = await started();
   world.onSendFailed = (storage) => {
     storage.set("cents", 1);
     throw new Error("a bug in the refund");
   };
-  await world.run(world.box, (storage) => storage.send(world.boxes.get("bob")).run(world.script(refused("title"))));
+  await world.run(world.box, (storage) => storage.send(world.boxes.get("bob")).run(world.script(refused)));
   await world.clock.advance(12_000);
-  expect(world.warnings("a send was rejected")[0]).toMatchObject({ err: { message: "a bug in the refund" } });
+  expect(world.logs("a send was rejected")[0]).toMatchObject({ err: { message: "a bug in the refund" } });
 });

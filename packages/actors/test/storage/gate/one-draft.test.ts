@@ -328,6 +328,10 @@ it("a query that refills a cached field during a commit loses no write", async (
   class Cart extends DistributedActor.with("add", { queries: ["items"] }) {
     #cache: number[] | undefined;
 
+    override onWritesUndone(): void {
+      this.#cache = undefined;
+    }
+
     items(): number[] {
       this.#cache ??= this.context.storage.get<number[]>("items") ?? [];
       return this.#cache;

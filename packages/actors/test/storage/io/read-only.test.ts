@@ -62,6 +62,10 @@ class Counter extends DistributedActor.with("add", "cached", "work", { queries: 
     this.context.storage.set("count", this.#count);
   }
 
+  override onWritesUndone(): void {
+    this.#count = undefined;
+  }
+
   cached(): number {
     return this.#count ?? this.stored("count");
   }

@@ -58,6 +58,8 @@ class Subject extends DistributedActor.with("arm", "neighbour", "method", "strea
     this.#system = system;
   }
 
+  override onWritesUndone(): void {}
+
   override onStart(): void {
     for (const [role, place] of rolesOf(this.#run.program)) {
       const work = async () => this.#isStopped || (await this.#work(role));

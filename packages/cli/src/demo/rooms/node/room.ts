@@ -56,6 +56,9 @@ export class Room extends DistributedActor.with("say", "follow") implements Enti
     return history.total;
   }
 
+  /** The followers are no copy of the storage. */
+  protected override onWritesUndone(): void {}
+
   follow(follower: ActorRef<Follower>): RoomState {
     this.#followers.set(String(follower), follower);
     return this.#state;

@@ -1,0 +1,2 @@
+/** Loads acorn at the first call. */
+export function loadParser(): typeof import("acorn");
