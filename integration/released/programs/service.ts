@@ -157,7 +157,9 @@ for (const key of KEYS) {
 }
 counters.set("wallet", async (amount) => {
   const wallet = wallets.get("ada");
-  await wallet.decline().catch((error) => (/payment is declined/.test(error.message) ? undefined : Promise.reject(error)));
+  await wallet
+    .decline()
+    .catch((error) => (/payment is declined/.test(error.message) ? undefined : Promise.reject(error)));
   return await wallet.add(amount);
 });
 

@@ -43,8 +43,7 @@ describe("onWritesUndone", () => {
     [
       "has tried a value, and has flushed another",
       1,
-      (storage) =>
-        Promise.try(() => storage.set("cents", TOO_LARGE)).catch(() => flushed(storage)),
+      (storage) => Promise.try(() => storage.set("cents", TOO_LARGE)).catch(() => flushed(storage)),
     ],
     ["has only read", 0, (storage) => storage.get("cents")],
     ["has flushed its write", 0, flushed],
