@@ -91,6 +91,23 @@ export function POST() {
   return new Response();
 }`;
 
+/** The check of a stored class needs its parser in the bundle. */
+const REFUSAL_ROUTE = `import { DistributedActor } from "@rollcall/cluster/actors";
+import { entities } from "@rollcall/entities";
+import { cluster } from "../../lib/cluster";
+
+class Wallet extends DistributedActor.with("pay") {
+  #cents = 1_000;
+  pay() {
+    this.context.storage.set("cents", --this.#cents);
+  }
+}
+
+export async function POST() {
+  const { system } = await cluster();
+  return new Response(await Promise.try(() => entities(system).host("wallet", { actor: Wallet, store: true })).then(() => "hosted", String));
+}`;
+
 it.each(["fastify", "hono"])(
   "the program for %s refuses bad input, gives one status on all nodes, and hands over",
   async (framework) => {
@@ -114,7 +131,11 @@ it("the application of the page on Next.js has one node in each process, ends af
     experimental: { agentUpgrade: false },
   };
   const config = ["", "next.config.mjs", `export default ${JSON.stringify(settings)};`];
-  for (const [, name = "", code = ""] of [...files, config, ["", "app/receipts/route.ts", AFTER_ROUTE]]) {
+  const routes = [
+    ["", "app/receipts/route.ts", AFTER_ROUTE],
+    ["", "app/refusal/route.ts", REFUSAL_ROUTE],
+  ];
+  for (const [, name = "", code = ""] of [...files, config, ...routes]) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), code);
   }
@@ -122,7 +143,10 @@ it("the application of the page on Next.js has one node in each process, ends af
   await promisify(execFile)(process.execPath, [NEXT, "build", folder], { env });
   const variables = ["NODE_ENV=production", "NEXT_TELEMETRY_DISABLED=1", "NEXT_MANUAL_SIG_HANDLE=true"];
   variables.push(`DATABASE_FILE=${join(folder, "auctions.db")}`);
-  const post = (url: string) => fetch(`${url}/receipts`, { method: "POST" });
+  const post = async (url: string) => {
+    expect(await (await fetch(`${url}/refusal`, { method: "POST" })).text()).toContain("onWritesUndone");
+    return await fetch(`${url}/receipts`, { method: "POST" });
+  };
   const output = await servesAuctions(NEXT, ["start", folder, "--hostname", "127.0.0.1"], variables, post);
   expect(output).toContain("receipt 1");
 });

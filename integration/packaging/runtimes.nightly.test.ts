@@ -1,7 +1,8 @@
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { build } from "esbuild";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, onTestFinished } from "vitest";
 import { DATABASES } from "../docs/support/tutorial-databases.ts";
 import { Authority } from "../harness/certificates.ts";
@@ -36,8 +37,10 @@ beforeAll(async () => {
     "disturbed.mts",
     "first-dial.mts",
     "simulated.mts",
+    "refusal.mts",
   ])
     consumer.write(name, readFileSync(new URL(`programs/${name}`, import.meta.url), "utf8"));
+  consumer.write("refuses.mts", 'import { refusal } from "./refusal.mts"; void refusal().then(console.log);');
   consumer.write("show.ts", fileOfPage("start/tutorial", "show.ts"));
 }, 600_000);
 afterAll(async () => {
@@ -86,6 +89,37 @@ function output(runtime: Runtime, ...args: string[]): Promise<string> {
 it.each(["node", "bun", "deno"] as const)("%s runs a simulated cluster with values of Temporal", async (runtime) => {
   const times = "2030-10-27T02:30:00+01:00[Europe/Berlin] PT1.5S 1.5";
   expect(await output(runtime, "simulated.mts")).toBe(`${times}\n${times}\n`);
+});
+
+describe("host refuses a stored class with a changing field", () => {
+  const REFUSAL = /changes its field #\w+ in pay.*onWritesUndone/;
+  const banner = 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);';
+
+  /** Bundles into a folder that has no packages. */
+  async function bundle(format: "esm" | "cjs"): Promise<string> {
+    const outfile = join(mkdtempSync(join(tmpdir(), "rollcall-bundle-")), format === "esm" ? "main.mjs" : "main.cjs");
+    onTestFinished(() => rmSync(dirname(outfile), { recursive: true }));
+    const entryPoints = [join(consumer.folder, "refuses.mts")];
+    const js = format === "esm" ? banner : "";
+    await build({ entryPoints, outfile, format, bundle: true, minify: true, platform: "node", banner: { js }, logLevel: "error" });
+    return outfile;
+  }
+
+  it.each(["node", "bun", "deno"] as const)("on %s", async (runtime) => {
+    expect(await output(runtime, "refuses.mts")).toMatch(REFUSAL);
+  });
+
+  it.each(["esm", "cjs"] as const)("in a minified bundle of the format %s", async (format) => {
+    expect(await output("node", await bundle(format))).toMatch(REFUSAL);
+  });
+
+  it("in a single executable", async () => {
+    const main = await bundle("esm");
+    const [config, program] = [`${main}.json`, `${main}.exe`];
+    writeFileSync(config, JSON.stringify({ main, mainFormat: "module", output: program }));
+    await output("node", "--build-sea", config);
+    expect(await consumer.run(program)).toMatch(REFUSAL);
+  });
 });
 
 /** `settings.tls` with a new CA. */
