@@ -11,8 +11,8 @@ import { ONLY_TESTS_FAILED } from "./lib/unsteady.ts";
 const SLOW_GROUPS = GROUP_NAMES.filter((name) => name !== "quick");
 const HELP = `npm run test:slow -- [part of a path …] [options] [options of vitest]
 
-Runs the tests in integration/, and each x.slow.test.ts and x.nightly.test.ts. All of them take hours, so name a path, or
-choose groups:
+Runs the tests in integration/, and each x.long.test.ts, x.slow.test.ts and x.nightly.test.ts. All of them take hours,
+so name a path, or choose groups:
 
 ${SLOW_GROUPS.map((name) => `  --${name.padEnd(12)} ${GROUPS[name].about}`).join("\n")}
 

@@ -10,6 +10,7 @@ import { filesOf, REPOSITORY } from "../../scripts/lib/workspace.ts";
 it.each([
   ["packages/a/test/b.test.ts", "quick"],
   ["adapters/a/test/b.mocked.test.ts", "quick"],
+  ["packages/a/test/b.long.mocked.test.ts", "long"],
   ["adapters/a/test/b.check.test.ts", "checks"],
   ["integration/docs/b.check.test.ts", "checks"],
   ["packages/a/test/b.slow.test.ts", "simulations"],

@@ -13,7 +13,11 @@ const FETCH: Step = {
   command: ["node", "integration/harness/servers/fetch.ts"],
   givesWay: true,
 };
-const QUICK_TESTS: Step = { name: "npm test", command: npmRun("test"), env: { ROLLCALL_SEEDS: "all" } };
+const ALL_SEEDS = { ROLLCALL_SEEDS: "all" };
+const UNIT_TESTS: readonly Step[] = [
+  { name: "npm test", command: npmRun("test"), env: ALL_SEEDS },
+  testStep("long", [], ALL_SEEDS),
+];
 /** `npm run check`, and the installations, which refuse an outdated lock file. */
 const FIRST_CHECKS = [...OTHER_PROJECTS.map(installStep), ...LOCAL_CHECKS];
 const FURTHER_CHECKS: readonly Step[] = [
@@ -47,7 +51,7 @@ export async function runGate(only: string | undefined): Promise<StepResult[]> {
 
   const fetching = run("servers", [FETCH]);
   // If this part runs alone, as in its job of the workflow, it shows that `npm test` needs none of the other projects.
-  const tested = await run("tests", [QUICK_TESTS, INSTALL_LIBRARIES, testStep("processes")]);
+  const tested = await run("tests", [...UNIT_TESTS, INSTALL_LIBRARIES, testStep("processes")]);
   // No result of the checks and the simulations depends on time, so they run while the other steps wait.
   const computing = Promise.all([
     run("checks", FURTHER_CHECKS, true),

@@ -88,6 +88,11 @@ export const GROUPS = {
     // Many of these tests wait for time to pass, or for processes that they have started.
     workers: CORES + 3,
   },
+  long: {
+    about: "the unit tests that take too long for npm test; needs only Node.js",
+    files: ["**/*.long.*"],
+    workers: CORES + 1,
+  },
   quick: { about: "the tests of npm test", files: ["**"], workers: CORES + 1 },
 } as const satisfies Record<string, Group>;
 
