@@ -36,7 +36,6 @@ export function refuseUnresetFields(
   try {
     why = fieldWithoutHook(levels) ?? queryThatFillsCopy(levels, actor);
   } catch (err) {
-    if (!(err instanceof SyntaxError)) throw err;
     const message = `the source of a stored class cannot be read, so its fields are not checked. If a field copies stored data, reset it in ${HOOK}`;
     logger.warn({ class: actor.name, err }, message);
   }
@@ -62,9 +61,11 @@ function fieldWithoutHook(levels: readonly Level[]): string | undefined {
   const hookAt = levels.findIndex(declaresHook);
   const [open, covered] = hookAt < 0 ? [levels, []] : [levels.slice(0, hookAt), levels.slice(hookAt)];
   for (const level of open.filter(({ source }) => mayNameField(source))) {
-    const field = level.parsed.uses.find(
-      (use) => changes(use, usesOf(use.name, level, levels), level) && usesOf(use.name, level, covered).length === 0,
-    );
+    const field = new Set(level.parsed.uses.map(({ name }) => name))
+      .values()
+      .filter((name) => usesOf(name, level, covered).length === 0)
+      .map((name) => firstChange(name, level, usesOf(name, level, levels)))
+      .find((use) => use !== undefined);
     if (field === undefined || !levels.some(usesStorage)) continue;
     const what = field.name === ANY_FIELD ? "fields with computed names" : `its field ${field.name}`;
     const name = level.type.name || "its class";
@@ -122,21 +123,23 @@ function usesOf(name: string, own: Level, levels: readonly Level[]): FieldUse[] 
 }
 
 /**
- * Whether a use changes a field after the construction. The first value decides how much counts. An object that was
- * passed in, such as a client, is not the class's own. What a call has returned can be either.
+ * The first use in a class that changes a field after the construction. The first value decides how much counts. An
+ * object that was passed in, such as a client, is not the class's own. What a call has returned can be either.
+ *
+ * @param all the uses of the field in the whole chain
  */
-function changes(
-  { isInitial, kind, name, value }: FieldUse,
-  all: readonly FieldUse[],
-  { parsed, source, type }: Level,
-): boolean {
-  if (isInitial || name in type.prototype || parsed.methods.has(name)) return false;
-  // The storage, a list and the key stay valid through an undo. A class cannot take them in its constructor.
-  if (kind === "assigns") return !value || !isHandle(source.slice(value.start, value.end));
-  const first = all.findLast((use) => use.isInitial && use.value)?.value?.type ?? "";
+function firstChange(name: string, { parsed, source, type }: Level, all: readonly FieldUse[]): FieldUse | undefined {
+  if (name in type.prototype || parsed.methods.has(name)) return undefined;
+  const first = all.findLast(({ isInitial, value }) => isInitial && value)?.value?.type ?? "";
   const isOwn = ["NewExpression", "ArrayExpression", "ObjectExpression"].includes(first);
-  if (kind === "mutates") return isOwn || first === "CallExpression";
-  return isOwn && (kind === "hands on" || (kind === "affects" && all.some((use) => use.kind === "reads")));
+  const isRead = all.some(({ kind }) => kind === "reads");
+  const changes = ({ kind, value }: FieldUse) => {
+    // The storage, a list and the key stay valid through an undo. A class cannot take them in its constructor.
+    if (kind === "assigns") return !value || !isHandle(source.slice(value.start, value.end));
+    if (kind === "mutates") return isOwn || first === "CallExpression";
+    return isOwn && (kind === "hands on" || (kind === "affects" && isRead));
+  };
+  return parsed.uses.find((use) => use.name === name && !use.isInitial && changes(use));
 }
 
 function isHandle(expression: string): boolean {

@@ -4,7 +4,7 @@
  * The source is what the program's compiler has left, so it has no types, and may be minified. Variables are told apart
  * by their names within one member of the class, which is exact enough for a refusal that one empty method ends.
  */
-import type { AnyNode, CallExpression, ClassExpression } from "acorn";
+import type { AnyNode, CallExpression } from "acorn";
 import { loadParser } from "./parser.cjs";
 
 /**
@@ -47,9 +47,10 @@ const MUTATORS: ReadonlySet<string> = new Set(
 /** @throws SyntaxError if the source is no class of JavaScript */
 export function usesIn(source: string): ClassUses {
   const options = { ecmaVersion: "latest", sourceType: "module", checkPrivateFields: false } as const;
-  const { body } = loadParser().parseExpressionAt(source, 0, options) as ClassExpression;
+  const parsed = loadParser().parseExpressionAt(source, 0, options);
+  if (parsed.type !== "ClassExpression") throw new SyntaxError("The class is a plain function.");
   const found: Found = { source, uses: [], methods: new Set(), awaiting: new Set() };
-  for (const element of body.body) {
+  for (const element of parsed.body.body) {
     if (element.type === "StaticBlock" || element.static) continue;
     const [member, { value }] = [nameOf(element.key, element.computed), element];
     if (element.type === "MethodDefinition") found.methods.add(member);
@@ -68,7 +69,7 @@ function readMember(found: Found, member: string, code: AnyNode, isField: boolea
   /** @param path the expression that stands for the field, and the nodes around it */
   const noteField = (name: string, path: Path, isAlias = false) => {
     const { kind, value } = useOf(path, found.source);
-    if (isAlias && kind === "assigns") return;
+    if (isAlias && kind === "assigns") return void aliases.delete(nameOf(path[0], false));
     const [, parent] = path;
     if (parent?.type === "VariableDeclarator" && parent.id.type === "Identifier") aliases.set(parent.id.name, name);
     const isDeferred = path.some((node) => isFunction(node) && (isField || node !== code));
@@ -129,8 +130,11 @@ function useOf(path: Path, source: string): Pick<FieldUse, "kind" | "value"> {
   }
   // What is awaited does I/O, and changes no object in memory. An arrow function returns its last call by accident.
   if (node.type !== "MemberExpression" || depth === 0 || outer[0]?.type === "AwaitExpression") return { kind: "names" };
-  if (MUTATORS.has(nameOf(node.property, node.computed))) return { kind: "mutates" };
-  return { kind: isForEffect ? "affects" : outer[0]?.type === "ArrowFunctionExpression" ? "names" : "reads" };
+  const method = nameOf(node.property, node.computed);
+  const isUsed = !isForEffect && outer[0]?.type !== "ArrowFunctionExpression";
+  // `add` of a date or a decimal returns a new value.
+  if (MUTATORS.has(method) && !(method === "add" && isUsed)) return { kind: "mutates" };
+  return { kind: isForEffect ? "affects" : isUsed ? "reads" : "names" };
 }
 
 /** Whether an expression gets a value, or is deleted. */

@@ -34,6 +34,9 @@ export interface Outcomes {
  * together with the method's writes. A synchronous method stays synchronous.
  */
 export function runOnce(turn: Turn, run: () => unknown, outcomes: Outcomes): unknown {
+  // In a reentrant actor, the call has left the mailbox, and may have waited for the very call that was undone.
+  const { undoHook } = turn.gate;
+  if (undoHook?.isRunning) return undoHook.over().then(() => runOnce(turn, run, outcomes));
   const fail = (error: unknown) => {
     turn.watchCommits(undefined);
     turn.gate.undo(turn);

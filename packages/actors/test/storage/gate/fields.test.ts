@@ -80,6 +80,17 @@ describe("onWritesUndone", () => {
     expect([world.starts.length, world.resets]).toEqual([1, []]);
   });
 
+  it("has ended before a send that waited for the undone one begins in a reentrant actor", async () => {
+    await using world = await started({ reentrant: true });
+    const events: string[] = [];
+    world.onWritesUndone = async () => void events.push(await sleep(world.clock, 100).then(() => "reset"));
+    const slowly: Script = (storage, context) => sleep(world.clock, 50).then(() => refused(storage, context));
+    const scripts = [world.script(slowly), world.script(() => void events.push("next"))];
+    await world.run(world.boxes.get("bob"), (storage) => scripts.map((script) => storage.send(world.box).run(script)));
+    await world.clock.advance(1_000);
+    expect(events).toEqual(["reset", "next"]);
+  });
+
   it("runs again if a second call of a reentrant actor loses a write while it awaits", async () => {
     await using world = await started({ reentrant: true });
     const ends: number[] = [];
