@@ -41,7 +41,7 @@ function checkWebSocketParts(scheme: string, path: readonly string[], options: A
 export const natsAdapter: AdapterDescription = {
   schemes: ["nats", "ws", "wss"],
   examples: ["nats://127.0.0.1:4222/orders"],
-  whenEmpty: "The server accepted the connection, and no node responded within a second.",
+  whenEmpty: "The server accepted the connection, and no instance responded within a second.",
   optionTypes: {
     url: "list",
     maxInstances: "number",

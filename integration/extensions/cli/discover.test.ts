@@ -16,7 +16,7 @@ it("rollcall discover --watch prints what is added and removed until Ctrl-C, and
   const file = join(folder(), "nodes.txt");
   writeFileSync(file, "10.0.0.1:7000\n10.0.0.2:7000\n");
   const program = discover("--watch", `static:?file=${file}&settleMs=10`);
-  expect(await program.nextLine()).toMatch(/^static\(.*\) lists 2 nodes\.$/);
+  expect(await program.nextLine()).toMatch(/^static\(.*\) lists 2 instances\.$/);
   for (let line = 0; line < 4; line++) await program.nextLine();
   appendFileSync(file, "10.0.0.3:7000\n");
   expect(await program.nextLine()).toMatch(/^\d\d:\d\d:\d\d {2}\+ 10\.0\.0\.3:7000$/);

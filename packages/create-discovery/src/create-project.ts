@@ -5,7 +5,7 @@ import type { ProjectNames } from "./project-name.js";
 
 const CORE = "@rollcall/core";
 const TEMPLATE = fileURLToPath(new URL("../template", import.meta.url));
-/** Replaces files of the template if nodes cannot register themselves. */
+/** Replaces files of the template if instances cannot register themselves. */
 const LOOKUP_ONLY = fileURLToPath(new URL("../lookup-only", import.meta.url));
 /** Begins lines of the template that only such plugins need. */
 const LOOKUP_ONLY_LINE = / *\/\/ lookup-only: (.*\n)/g;
@@ -17,7 +17,7 @@ export interface ProjectOptions {
   readonly names: ProjectNames;
   /** Where the project is created. The folder must be empty or missing. */
   readonly folder: string;
-  /** Whether nodes can register themselves in the registry. */
+  /** Whether instances can register themselves in the registry. */
   readonly announces: boolean;
   /** Whether the plugin also has a lease and a backend. Default false. */
   readonly hasBackend?: boolean | undefined;

@@ -12,7 +12,7 @@ Makes a project for a new discovery plugin: it builds, lints, and passes the con
 
   name                 the mechanism, such as redis or my-registry
   --folder PATH        where the project is made (default: the name)
-  --no-announce        for a mechanism in which nodes cannot register themselves
+  --no-announce        for a mechanism in which instances cannot register themselves
   --backend            add a lease and a backend, for a registry with compare-and-set
   --packages FOLDER    take Rollcall's packages from .tgz files in this folder instead of the npm registry
   --help
@@ -105,7 +105,7 @@ async function ask({ stdin, stdout }: Terminal): Promise<{ name: string; announc
   const answer = (question: string) => Promise.race([questions.question(question), ended]);
   try {
     const name = await answer("Name of the mechanism, such as redis or my-registry: ");
-    const announces = name && (await answer("Can nodes register themselves in it? (Y/n) "));
+    const announces = name && (await answer("Can instances register themselves in it? (Y/n) "));
     if (name === undefined || announces === undefined) return undefined;
     return { name, announces: !/^\s*n/i.test(announces) };
   } finally {

@@ -18,7 +18,7 @@ function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
 export const consulAdapter: AdapterDescription = {
   schemes: ["consul"],
   examples: ["consul://127.0.0.1:8500/orders"],
-  whenEmpty: "Consul responded, and has no instance of this service that passes its checks.",
+  whenEmpty: "Consul responded, and has no instance of this service with a current check. Check the name of the service.",
   acceptsUser: true,
   optionTypes: {
     url: "list",

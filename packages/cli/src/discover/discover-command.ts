@@ -32,7 +32,7 @@ async function examples(): Promise<string> {
 
 /** `rollcall discover`: shows whether the registry or the cluster is at fault. */
 export const discoverCommand: Command = {
-  description: `Prints the current listing of a discovery, as the nodes of a cluster get it. <where> is a mechanism with the name of
+  description: `Prints the current listing of a discovery, as a cluster or a balancer gets it. <where> is a mechanism with the name of
 the service, or a module of yours. Plugins among the dependencies of the project add their mechanisms.
 
 Options of the adapter follow as ?name=value&name=value, with @FILE for the content of a file:

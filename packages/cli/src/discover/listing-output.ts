@@ -8,7 +8,14 @@ export type Source = Readonly<Record<string, string>>;
 
 /** What `rollcall discover` reports. `listing` is the first one; later ones are `changed`. */
 export type DiscoverEvent =
-  | { readonly event: "listing"; readonly discovery: string; readonly instances: Listing; readonly source?: Source }
+  | {
+      readonly event: "listing";
+      readonly discovery: string;
+      readonly instances: Listing;
+      /** If none is listed: those that fail their checks, or have stopped. */
+      readonly takenOut?: Listing;
+      readonly source?: Source;
+    }
   | { readonly event: "changed"; readonly added: Listing; readonly removed: Listing; readonly instances: Listing }
   | { readonly event: "failed"; readonly code: string; readonly message: string; readonly retryInMs: number }
   | { readonly event: "recovered"; readonly instances: Listing }
@@ -31,10 +38,13 @@ export function eventAsText(event: DiscoverEvent, at: Date, paint: Palette, when
   const looked = "source" in event && event.source ? `${paint("dim", printable(sourceAsText(event.source)))}\n` : "";
   switch (event.event) {
     case "listing": {
-      const { discovery, instances } = event;
-      const nodes = instances.length === 0 ? "no nodes" : count(instances.length, "node");
-      const details = instances.length === 0 ? whenEmpty : `\n${indent(table(instances, paint), "  ")}`;
-      return `${printable(discovery)} lists ${nodes}.\n${details}\n${looked && `\n${looked}`}`;
+      const { discovery, instances, takenOut } = event;
+      const tableOf = (listing: Listing) => `\n${indent(table(listing, paint), "  ")}`;
+      const why = takenOut
+        ? `The service exists, but these instances fail their checks, or have stopped:\n${tableOf(takenOut)}`
+        : whenEmpty;
+      const listed = instances.length === 0 ? "no instances" : count(instances.length, "instance");
+      return `${printable(discovery)} lists ${listed}.\n${instances.length === 0 ? why : tableOf(instances)}\n${looked && `\n${looked}`}`;
     }
     case "changed": {
       const lines = [
@@ -46,7 +56,7 @@ export function eventAsText(event: DiscoverEvent, at: Date, paint: Palette, when
     case "failed":
       return `${time}  ${paint("yellow", "!")} ${describe(event)} Next attempt in ${Math.ceil(event.retryInMs / 1000)} s.\n`;
     case "recovered":
-      return `${time}  The listing can be read again: ${count(event.instances.length, "node")}.\n`;
+      return `${time}  The listing can be read again: ${count(event.instances.length, "instance")}.\n`;
     case "announced":
       return `${printable(event.discovery)} lists ${line(event.instance)} until Ctrl-C.\n${looked}`;
     case "withdrawn":

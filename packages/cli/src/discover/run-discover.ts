@@ -7,7 +7,7 @@ import {
   supervise,
   systemClock,
 } from "@rollcall/core";
-import { canAnnounce } from "@rollcall/core/internal";
+import { abortable, canAnnounce, removedFrom } from "@rollcall/core/internal";
 import { UsageError } from "../command-line/command.js";
 import { Interruption } from "../terminal/interruption.js";
 import { paletteFor, type Terminal } from "../terminal/terminal.js";
@@ -24,6 +24,9 @@ export interface DiscoverOptions {
   readonly json: boolean;
   readonly fileSd?: FileSd | undefined;
 }
+
+/** The longest wait for the instances that the registry has taken out, in milliseconds. */
+const TAKEN_OUT_MS = 2_000;
 
 type Emit = (event: DiscoverEvent) => void;
 type Report = (problem: DiscoveryError) => void;
@@ -49,7 +52,7 @@ export async function runDiscover(options: DiscoverOptions, terminal: Terminal):
     try {
       if (self !== undefined) await announce(discovery, self, watch, { emit, report, signal });
       else if (watch) await follow(discovery, { emit, report, signal });
-      else emit({ event: "listing", discovery: discovery.name, instances: await discovery.lookup({ report, signal }) });
+      else await lookUp(discovery, { emit, report, signal });
     } catch (error) {
       // Other errors concern the server alone, which they name.
       const isMisplaced = isDiscoveryError(error) && ["MISCONFIGURED", "FORBIDDEN"].includes(error.code);
@@ -73,6 +76,24 @@ interface Request {
   readonly emit: Emit;
   readonly report: Report;
   readonly signal: AbortSignal;
+}
+
+/** Prints one listing. Only a subscription tells which instances the registry has taken out, so an empty one opens that. */
+async function lookUp(discovery: OpenedDiscovery, { emit, report, signal }: Request): Promise<void> {
+  const instances = await discovery.lookup({ report, signal });
+  const takenOut = instances.length === 0 ? await takenOutOf(discovery, signal) : [];
+  emit({ event: "listing", discovery: discovery.name, instances, ...(takenOut.length > 0 && { takenOut }) });
+}
+
+/** Empty also if the subscription is slow or fails, as for a user who may only list: the lookup has been answered. */
+async function takenOutOf(discovery: OpenedDiscovery, parent: AbortSignal): Promise<Listing> {
+  const signal = AbortSignal.any([parent, AbortSignal.timeout(TAKEN_OUT_MS)]);
+  const first = async () => {
+    for await (const listing of discovery.subscribe({ signal, followsRemovals: true }))
+      return removedFrom(listing).gone;
+    return [];
+  };
+  return await abortable(first(), signal).catch(() => []);
 }
 
 /** Registers the address until the signal aborts. */
@@ -115,7 +136,9 @@ async function follow(discovery: OpenedDiscovery, { emit, report, signal }: Requ
   let last: Listing | undefined;
   const either = AbortSignal.any([signal, unreadable.signal]);
   for await (const instances of supervised.subscribe({ signal: either, report })) {
-    if (last === undefined) emit({ event: "listing", discovery: discovery.name, instances });
+    const takenOut = instances.length === 0 ? removedFrom(supervised.status.listing ?? []).gone : [];
+    if (last === undefined)
+      emit({ event: "listing", discovery: discovery.name, instances, ...(takenOut.length > 0 && { takenOut }) });
     else emit({ event: "changed", added: without(instances, last), removed: without(last, instances), instances });
     last = instances;
   }

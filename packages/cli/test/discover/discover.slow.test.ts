@@ -16,10 +16,10 @@ async function discover(...args: string[]) {
 }
 
 /** A server that answers every request of Consul's client with these services. */
-async function consulWith(services: readonly object[]): Promise<string> {
+async function consulWith(services: readonly object[], checks: object[] = []): Promise<string> {
   const server = createServer((_, response) => {
     response.setHeader("X-Consul-Index", "7");
-    response.end(JSON.stringify(services.map((Service) => ({ Node: { Node: "m1" }, Service, Checks: [] }))));
+    response.end(JSON.stringify(services.map((Service) => ({ Node: { Node: "m1" }, Service, Checks: checks }))));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(() => void server.close());
@@ -44,7 +44,9 @@ describe("rollcall discover", () => {
     ]);
     const { code, out, err } = await discover(where);
     expect([code, err]).toEqual([0, ""]);
-    expect(out).toMatch(/^consul\(orders\) lists 2 nodes\.\n\n {2}ADDRESS +ID +METADATA\n {2}10\.0\.0\.9:7000 +m1:a\n/);
+    expect(out).toMatch(
+      /^consul\(orders\) lists 2 instances\.\n\n {2}ADDRESS +ID +METADATA\n {2}10\.0\.0\.9:7000 +m1:a\n/,
+    );
     expect(out).toMatch(/\n {2}10\.0\.0\.10:7000 +m1:b +zone=x\n/);
   });
 
@@ -65,8 +67,18 @@ describe("rollcall discover", () => {
     const { code, out } = await discover(await consulWith([]));
     expect([code, out]).toEqual([
       0,
-      expect.stringMatching(/^consul\(orders\) lists no nodes\.\nConsul responded, and has/),
+      expect.stringMatching(/^consul\(orders\) lists no instances\.\nConsul responded, and has/),
     ]);
+  });
+
+  it("tells a service whose checks all fail from one that does not exist", async () => {
+    const where = await consulWith(
+      [{ ID: "a", Address: "10.0.0.9", Port: 7000 }],
+      [{ Status: "critical", Output: "500" }],
+    );
+    expect((await discover(where)).out).toMatch(
+      /lists no instances\.\nThe service exists.*\n\n.*ADDRESS.*\n.*10\.0\.0\.9:7000/,
+    );
   });
 
   it("prints the adapter's own error with its code, and exits with 1", async () => {
@@ -82,7 +94,7 @@ describe("rollcall discover", () => {
     ["a CommonJS module", `exports.discovery = ${DISCOVERY}`, "cjs"],
   ])("reads a module with %s", async (_, code, extension) => {
     const { out } = await discover(moduleWith(code, extension));
-    expect(out).toBe("mine lists 1 node.\n\n  ADDRESS\n  10.0.0.1:7000\n");
+    expect(out).toBe("mine lists 1 instance.\n\n  ADDRESS\n  10.0.0.1:7000\n");
   });
 
   it.each([

@@ -4,7 +4,7 @@ import { type OptionRules, optionRule, readOptions } from "@rollcall/core/adapte
 export interface MyRegistryDiscoveryOptions {
   /** Where my-registry answers, such as `http://127.0.0.1:8080`. */
   readonly url: string;
-  /** The service whose nodes are listed, such as `orders-cluster`. */
+  /** The service whose instances are listed, such as `orders-cluster`. */
   readonly service: string;
   /** Default: none. */
   readonly token?: string;
@@ -23,7 +23,7 @@ const RULES: OptionRules<MyRegistryDiscoveryOptions> = {
 };
 const DEFAULTS = { pollMs: 5_000, timeoutMs: 3_000 };
 
-/** Lists the nodes of a service in my-registry. */
+/** Lists the instances of a service in my-registry. */
 export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): DefinedDiscovery {
   const { url, service, token, pollMs, timeoutMs } = readOptions("myRegistryDiscovery", options, RULES, DEFAULTS);
   const name = `my-registry(${service})`;
@@ -32,7 +32,7 @@ export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): Define
     name,
     pollMs,
     timeoutMs,
-    // All nodes that are registered now. If the registry does not answer, this has to throw.
+    // All instances that are registered now. If the registry does not answer, this has to throw.
     async lookup({ signal }) {
       const headers: Record<string, string> = token === undefined ? {} : { authorization: `Bearer ${token}` };
       const response = await fetch(new URL(`/services/${encodeURIComponent(service)}`, url), { signal, headers });

@@ -13,7 +13,7 @@ import { type OptionRules, optionRule, readOptions } from "@rollcall/core/adapte
 export interface MyRegistryDiscoveryOptions {
   /** Where my-registry answers, such as `http://127.0.0.1:8080`. */
   readonly url: string;
-  /** The service whose nodes are listed, such as `orders-cluster`. */
+  /** The service whose instances are listed, such as `orders-cluster`. */
   readonly service: string;
   /** Default: none. */
   readonly token?: string;
@@ -32,7 +32,7 @@ const RULES: OptionRules<MyRegistryDiscoveryOptions> = {
 };
 const DEFAULTS = { pollMs: 5_000, timeoutMs: 3_000 };
 
-/** Lists the nodes of a service in my-registry, and registers this node there. */
+/** Lists the instances of a service in my-registry, and registers this process there. */
 export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): DefinedDiscovery & Announcer {
   const { url, service, token, pollMs, timeoutMs } = readOptions("myRegistryDiscovery", options, RULES, DEFAULTS);
   const name = `my-registry(${service})`;
@@ -56,7 +56,7 @@ export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): Define
     name,
     pollMs,
     timeoutMs,
-    // All nodes that are registered now. If the registry does not answer, this has to throw.
+    // All instances that are registered now. If the registry does not answer, this has to throw.
     async lookup({ signal }) {
       const response = await send("GET", "", signal);
       return (await response.json()) as InstanceLike[];
@@ -69,7 +69,7 @@ export function myRegistryDiscovery(options: MyRegistryDiscoveryOptions): Define
       return {
         renewMs: pollMs,
         register: (self, { signal }) => send("PUT", record, signal, self),
-        // Called every `renewMs`, so that the registry can drop the records of crashed nodes.
+        // Called every `renewMs`, so that the registry can drop the records of crashed instances.
         renew: (self, { signal }) => writeOwn(self, signal).then(() => true),
         update: (self, { signal }) => writeOwn(self, signal),
         unregister: (_, { signal }) => send("DELETE", `${record}&ifOwn`, signal),
