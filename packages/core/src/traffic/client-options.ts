@@ -10,8 +10,8 @@ import { PREFER_RULES, type PreferOptions } from "./prefer.js";
 /** What a balancer and the resolver for gRPC share. */
 export interface ClientOptions extends PreferOptions {
   /**
-   * Milliseconds that calls wait for the first listing. Then they use an earlier listing, or fail until a listing
-   * arrives. Default: 5,000.
+   * Milliseconds that calls wait for the first listing, or for a silent source of a combinator that lists no ready
+   * instance. Then they use an earlier listing, or fail until a listing arrives. Default: 5,000.
    */
   readonly timeoutMs?: number | undefined;
   /** Milliseconds for which instances are kept if most of them vanish together. 0 keeps none. Default: 30,000. */

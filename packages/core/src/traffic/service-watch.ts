@@ -1,5 +1,6 @@
 import { type SupervisedDiscovery, supervise } from "../combinators/supervise.js";
 import { follow } from "../combinators/supervised-sources.js";
+import { type DiscoveryInspection, inspectDiscovery } from "../combinators/supervision-status.js";
 import { DiscoveryError, failure } from "../contract/discovery-error.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import { isReady, sameListing } from "../listings/listing.js";
@@ -83,6 +84,8 @@ export class ServiceWatch {
     );
     follow(discovery, { signal, report: reportOnce }, ({ failures, lastError, listing, state }) => {
       if (state === "live" && listing) {
+        // `merge` lists without a slow source. In a move between registries, that source has all instances.
+        if (this.#resolution === undefined && !listing.some(isReady) && isSilent(inspectDiscovery(discovery))) return;
         stopWaiting();
         isFailing = false;
         doubt.see(listing);
@@ -108,8 +111,8 @@ export class ServiceWatch {
     this.#reported = new Set(problems.map(({ message }) => message));
     // As kube-proxy does with terminating pods.
     const { ready } = byReadiness(listing.some(isReady) ? listing : removedFrom(listing).serving);
-    const others = listing.length === 0 ? "" : ` that is ready, and ${listing.length} not ready`;
-    const none = () => new DiscoveryError("UNAVAILABLE", `${name} lists no instance${others}.`, { adapter: name });
+    const none = () =>
+      new DiscoveryError("UNAVAILABLE", `${name} lists no instance${whyNone(listing)}.`, { adapter: name });
     this.#publish(ready.length > 0 ? { ready } : { error: none(), isListed: true });
   }
 
@@ -118,6 +121,19 @@ export class ServiceWatch {
     this.#resolution = resolution;
     for (const onChange of this.#followers) onChange();
   }
+}
+
+/** Tells a misspelt service from one whose checks all fail, as far as the registry has said that. */
+function whyNone(listing: Listing): string {
+  if (listing.length > 0) return ` that is ready, and ${listing.length} not ready`;
+  const { length } = removedFrom(listing).gone;
+  if (length === 0) return ". Check the name of the service, and that its servers run";
+  return `, and has taken out ${length} because of a failed check or a stop`;
+}
+
+/** Whether a discovery, or one of its sources, has neither listed nor failed yet. */
+function isSilent({ sources, status }: DiscoveryInspection): boolean {
+  return (status?.state === "opening" && status.failures === 0) || sources.some(isSilent);
 }
 
 function isSame(a: Resolution, b: Resolution): boolean {

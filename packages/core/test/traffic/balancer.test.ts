@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type DiscoveryError, defineDiscovery, merge, sleep } from "../../src/index.js";
+import { removed } from "../../src/adapter/index.js";
+import { type DiscoveryError, defineDiscovery, merge, type ServiceDiscovery, sleep } from "../../src/index.js";
 import { type BalancerOptions, balancer, type Target } from "../../src/traffic/index.js";
 import { world } from "../support/world.js";
 
@@ -200,7 +201,9 @@ describe("a balancer", () => {
   });
 
   it("says why it has no instance", async () => {
-    await expect(balancing({}).orders.pick()).rejects.toThrow("a lists no instance.");
+    await expect(balancing({}).orders.pick()).rejects.toThrow("a lists no instance. Check the name");
+    using failing = balancer(defineDiscovery({ name: "b", lookup: async () => [removed("10.0.0.7:80")] }));
+    await expect(failing.pick()).rejects.toThrow("has taken out 1 because of a failed check");
     await expect(balancing({ a: { ready: "false" } }).orders.pick()).rejects.toThrow("and 1 not ready");
     const { orders, source } = balancing({ a: {} });
     source.outage = new Error("refused");
@@ -218,5 +221,77 @@ describe("a balancer", () => {
   it("names an option that it does not have", async () => {
     expect(() => balancing({}, { zones: "a" } as never)).toThrow("Did you mean zone?");
     await expect(balancing({}).orders.call(() => {}, { attempts: 0 })).rejects.toThrow("attempts must be");
+  });
+});
+
+describe("while instances refuse connections, a call", () => {
+  const refusing = (size: number) => {
+    const hosts = Array.from({ length: size }, (_, at) => `host-${at}`);
+    const service = balancing(Object.fromEntries(hosts.map((host) => [host, {}])));
+    for (const host of hosts) service.errors.set(host, REFUSED);
+    const attemptsOfOne = async () => Object.values(await service.attempts(1)).reduce((sum, count) => sum + count);
+    return { ...service, attemptsOfOne };
+  };
+
+  it("goes past at most 100 of them, and at most 10 that are ejected", async () => {
+    const { attempts, attemptsOfOne, orders } = refusing(120);
+    expect(await attemptsOfOne()).toBe(100);
+    await attempts(40);
+    expect(orders.explain().filter(({ ejectedForMs }) => ejectedForMs === 0)).toEqual([]);
+    expect(await attemptsOfOne()).toBe(10);
+  });
+
+  it("keeps its attempts for the instance that responds", async () => {
+    const { attempts, errors, orders } = refusing(31);
+    errors.delete("host-0");
+    await attempts(40);
+    let responses = 0;
+    const work = ({ host }: Target) =>
+      host === "host-0" && ++responses === 2 ? host : Promise.reject(errors.get(host));
+    expect(await orders.call(work, { attempts: 2 })).toBe("host-0");
+  });
+
+  it("leaves the code of its error in the report of the ejection, and not the message", async () => {
+    const { attempts, reports } = refusing(1);
+    await attempts(3);
+    expect(reports).toMatchObject([{ message: expect.stringContaining("failed, the last with ECONNREFUSED. It is") }]);
+  });
+});
+
+describe("a balancer of merged sources", () => {
+  it("lets its first calls wait for a silent source while no instance is ready, up to its timeout", async () => {
+    const { a: empty, clock, options } = world();
+    const slow = (ms: number) =>
+      defineDiscovery({
+        name: "slow",
+        clock,
+        timeoutMs: 60_000,
+        lookup: () => sleep(clock, ms).then(() => ["full:9"]),
+      });
+    const firstCall = async (source: ServiceDiscovery) => {
+      using orders = balancer(merge([empty, source], options), { clock });
+      const began = clock.now();
+      const outcome = await clock.settle(orders.call(({ host }) => host).catch(({ code }) => code));
+      return [outcome, Math.round((clock.now() - began) / 1_000)];
+    };
+    expect(await firstCall(slow(3_000))).toEqual(["full", 3]);
+    expect(await firstCall(slow(30_000))).toEqual(["UNAVAILABLE", 5]);
+    expect(await firstCall(slow(0)).then(() => firstCall(empty))).toEqual(["UNAVAILABLE", 0]);
+  });
+
+  it("reports each outage of a source once, also while all sources fail", async () => {
+    const { a, b, clock, options } = world();
+    const reports: string[] = [];
+    a.set(["old:9"]);
+    b.outage = new Error("b refuses");
+    using orders = balancer(merge([a, b], options), { clock, report: ({ message }) => reports.push(message) });
+    await clock.settle(orders.pick());
+    for (const outage of [b.outage, undefined, b.outage]) {
+      b.outage = outage;
+      await clock.advance(120_000);
+    }
+    a.outage = new Error("a refuses");
+    await clock.advance(600_000);
+    expect(reports.map((message) => /\w refuses/.exec(message)?.[0])).toEqual(["b refuses", "b refuses", "a refuses"]);
   });
 });
