@@ -7,7 +7,7 @@ import {
   supervise,
   systemClock,
 } from "@rollcall/core";
-import { abortable, canAnnounce, removedFrom } from "@rollcall/core/internal";
+import { canAnnounce, removedFrom } from "@rollcall/core/internal";
 import { UsageError } from "../command-line/command.js";
 import { Interruption } from "../terminal/interruption.js";
 import { paletteFor, type Terminal } from "../terminal/terminal.js";
@@ -85,15 +85,12 @@ async function lookUp(discovery: OpenedDiscovery, { emit, report, signal }: Requ
   emit({ event: "listing", discovery: discovery.name, instances, ...(takenOut.length > 0 && { takenOut }) });
 }
 
-/** Empty also if the subscription is slow or fails, as for a user who may only list: the lookup has been answered. */
+/** Empty also if the subscription is slow or fails, as for a user who may only list: the lookup has had its response. */
 async function takenOutOf(discovery: OpenedDiscovery, parent: AbortSignal): Promise<Listing> {
+  const supervised = supervise(discovery);
   const signal = AbortSignal.any([parent, AbortSignal.timeout(TAKEN_OUT_MS)]);
-  const first = async () => {
-    for await (const listing of discovery.subscribe({ signal, followsRemovals: true }))
-      return removedFrom(listing).gone;
-    return [];
-  };
-  return await abortable(first(), signal).catch(() => []);
+  for await (const _ of supervised.subscribe({ signal })) return removedFrom(supervised.status.listing ?? []).gone;
+  return [];
 }
 
 /** Registers the address until the signal aborts. */
