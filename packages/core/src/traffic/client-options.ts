@@ -18,7 +18,7 @@ export interface ClientOptions extends PreferOptions {
   readonly graceMs?: number | undefined;
   /**
    * Called once for each outage of a registry, each doubted loss and each malformed record, and at most once a minute
-   * for an ejected instance. Default: `process.emitWarning`.
+   * for an ejected or throttled instance. Default: `process.emitWarning`.
    */
   readonly report?: ((problem: DiscoveryError) => void) | undefined;
   /** For tests. */

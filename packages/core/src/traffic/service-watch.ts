@@ -1,13 +1,14 @@
+import { sourcesOf } from "../address/sources.js";
 import { type SupervisedDiscovery, supervise } from "../combinators/supervise.js";
 import { follow } from "../combinators/supervised-sources.js";
-import { type DiscoveryInspection, inspectDiscovery } from "../combinators/supervision-status.js";
+import { isSupervised, type Supervised, type SupervisionStatus } from "../combinators/supervision-status.js";
 import { DiscoveryError, failure } from "../contract/discovery-error.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import { isReady, sameListing } from "../listings/listing.js";
 import { removedFrom } from "../listings/removal.js";
 import { openScope } from "../runtime/abort.js";
 import { after, type Clock } from "../runtime/clock.js";
-import { detached } from "../runtime/detached.js";
+import { detached, onAbort } from "../runtime/detached.js";
 import { metadataProblems } from "./metadata.js";
 import { oncePerOutage } from "./outage-reports.js";
 import { PanicThreshold } from "./panic-threshold.js";
@@ -70,6 +71,7 @@ export class ServiceWatch {
     const { signal, close } = openScope();
     const doubt = new PanicThreshold({ name, clock, graceMs, report, publish: (listing) => this.#listed(listing) });
     const reportOnce = oncePerOutage(discovery, { signal, report }, clock);
+    const sources = supervisedSources(discovery);
     let isFailing = false;
 
     /** The last listing counts at any age, also one from an earlier subscription. */
@@ -82,10 +84,10 @@ export class ServiceWatch {
     const stopWaiting = after(clock, timeoutMs, () =>
       fallBack(failure(name, "TIMED_OUT", `no listing within ${timeoutMs} ms.`)),
     );
-    follow(discovery, { signal, report: reportOnce }, ({ failures, lastError, listing, state }) => {
+    const hear = ({ failures, lastError, listing, state }: SupervisionStatus) => {
       if (state === "live" && listing) {
         // `merge` lists without a slow source. In a move between registries, that source has all instances.
-        if (this.#resolution === undefined && !listing.some(isReady) && isSilent(inspectDiscovery(discovery))) return;
+        if (this.#resolution === undefined && !listing.some(isReady) && sources.some(isSilent)) return;
         stopWaiting();
         isFailing = false;
         doubt.see(listing);
@@ -95,7 +97,12 @@ export class ServiceWatch {
         if (!isFailing) reportOnce(lastError);
         isFailing = true;
       }
-    });
+    };
+    // The failure of a silent source does not change the listing, and has to end the wait.
+    const hearSource = ({ failures }: SupervisionStatus) =>
+      failures > 0 && this.#resolution === undefined && hear(discovery.status);
+    for (const source of sources) onAbort(signal, source.watchStatus(hearSource));
+    follow(discovery, { signal, report: reportOnce }, hear);
     return () => {
       stopWaiting();
       doubt.stop();
@@ -131,9 +138,17 @@ function whyNone(listing: Listing): string {
   return `, and has taken out ${length} because of a failed check or a stop`;
 }
 
-/** Whether a discovery, or one of its sources, has neither listed nor failed yet. */
-function isSilent({ sources, status }: DiscoveryInspection): boolean {
-  return (status?.state === "opening" && status.failures === 0) || sources.some(isSilent);
+/** The sources of a combinator, and theirs. */
+function supervisedSources(discovery: ServiceDiscovery): Supervised[] {
+  return sourcesOf(discovery).flatMap((source) => [
+    ...(isSupervised(source) ? [source] : []),
+    ...supervisedSources(source),
+  ]);
+}
+
+/** Whether a source has neither listed nor failed yet. */
+function isSilent({ status }: Supervised): boolean {
+  return status.state === "opening" && status.failures === 0;
 }
 
 function isSame(a: Resolution, b: Resolution): boolean {

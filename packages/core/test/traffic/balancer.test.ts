@@ -276,7 +276,9 @@ describe("a balancer of merged sources", () => {
     };
     expect(await firstCall(slow(3_000))).toEqual(["full", 3]);
     expect(await firstCall(slow(30_000))).toEqual(["UNAVAILABLE", 5]);
-    expect(await firstCall(slow(0)).then(() => firstCall(empty))).toEqual(["UNAVAILABLE", 0]);
+    expect(await firstCall(empty)).toEqual(["UNAVAILABLE", 0]);
+    const lookup = () => sleep(clock, 2_000).then(() => Promise.reject(new Error("forbidden")));
+    expect(await firstCall(defineDiscovery({ name: "refusing", clock, lookup }))).toEqual(["UNAVAILABLE", 2]);
   });
 
   it("reports each outage of a source once, also while all sources fail", async () => {

@@ -66,7 +66,7 @@ it("explain counts the calls, failures, repetitions and ejections of each instan
   await service.call(failsOnFirst, { key, attempts: 2 });
   for (const _ of [1, 2]) await service.call(failsOnFirst, { key }).catch(() => {});
   expect(service.explain().map(({ totals }) => totals)).toEqual([
-    { calls: 3, failures: 3, repetitions: 1, ejections: 1 },
-    { calls: 1, failures: 0, repetitions: 0, ejections: 0 },
+    { calls: 3, failures: 3, repetitions: 1, ejections: 1, throttles: 0 },
+    { calls: 1, failures: 0, repetitions: 0, ejections: 0, throttles: 0 },
   ]);
 });

@@ -114,6 +114,12 @@ describe("the choice of an instance", () => {
     expect([run(100), report.mock.calls]).toEqual([[50, 50], []]);
   });
 
+  it("stays in its zone beside long polls", () => {
+    const { run } = service("aabb", "a");
+    const counts = run(30_000, (_, nth) => ["ok", nth % 200 === 0 ? 5_000 : 1]);
+    expect(counts.slice(2)).toEqual([0, 0]);
+  });
+
   it("keeps as many calls in a small zone as it has instances for", () => {
     expect(service("abbbbcccc", "a").run(900)[0]).toBeCloseTo(300, -1);
   });

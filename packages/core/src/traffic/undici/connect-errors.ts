@@ -3,6 +3,7 @@
  * itself cannot tell: a reset during the handshake of TLS has the same code as a reset after a POST.
  */
 import { canonicalHost } from "../../contract/endpoint.js";
+import { isAddress } from "../connect-failure.js";
 
 /** The host and port to which undici has failed to connect, by the error. */
 const failedHosts = new WeakMap<object, string>();
@@ -22,8 +23,10 @@ export function isConnectError(error: unknown, origin: string): boolean {
   const url = URL.parse(origin);
   // Such as an address of IPv6 with a zone.
   if (url === null) return true;
-  // undici's interceptor `dns` resolves the name without a client.
+  // undici's interceptor `dns` resolves the name without a client, and then connects to an address.
   const { hostname, syscall } = Object(error);
   if (syscall === "getaddrinfo") return canonicalHost(String(hostname)) === canonicalHost(url.hostname);
-  return failedHosts.get(Object(error)) === url.host;
+  const failed = URL.parse(`${url.protocol}//${failedHosts.get(Object(error))}`);
+  if (!failedHosts.has(Object(error)) || failed?.port !== url.port) return false;
+  return failed.hostname === url.hostname || (isAddress(failed.hostname) && !isAddress(url.hostname));
 }

@@ -1,11 +1,5 @@
 /** The headers of a request of undici, which are an object, pairs, or names and values in turn. */
 
-/** An iterator of pairs can be read only once, so it becomes a flat array. Other forms stay. */
-export function rereadable(headers: unknown): object {
-  const given = Object(headers ?? {});
-  return Symbol.iterator in given && !Array.isArray(given) && !("set" in given) ? [...given].flat() : given;
-}
-
 /** Joins several values as `Headers` does. @param name in lower case */
 export function headerOf(headers: object, name: string): string | null {
   let values: unknown[] = [];
@@ -19,15 +13,22 @@ export function headerOf(headers: object, name: string): string | null {
   return values.length > 0 ? values.join(name === "cookie" ? "; " : ", ") : null;
 }
 
-/**
- * Copies the headers for one attempt, and adds `Host` unless they have it. They keep their form, because the interceptors
- * of the agent expect what `fetch` or the program has passed.
- */
-export function withHost(headers: object, host: string): object {
-  const hasHost = headerOf(headers, "host") !== null;
-  if (Array.isArray(headers)) return hasHost ? [...headers] : [...headers, "host", host];
-  if (!(Symbol.iterator in headers)) return hasHost ? { ...headers } : { ...headers, host };
-  const copy = new (headers.constructor as MapConstructor)(headers as Map<unknown, unknown>);
-  if (!hasHost) copy.set("host", host);
+/** The headers keep their form, because the interceptors of the agent expect what `fetch` or the program has passed. */
+export function copyOf(headers: object): object {
+  if (Array.isArray(headers)) return [...headers];
+  return Symbol.iterator in headers
+    ? new (headers.constructor as MapConstructor)(headers as Map<unknown, unknown>)
+    : { ...headers };
+}
+
+/** Copies the headers, and adds `Host` unless they have it. An iterator can be read only once, so it becomes an array. */
+export function withHost(headers: unknown, host: string): object {
+  const given = Object(headers ?? {});
+  const copy =
+    Symbol.iterator in given && !Array.isArray(given) && !("set" in given) ? [...given].flat() : copyOf(given);
+  if (headerOf(copy, "host") !== null) return copy;
+  if (Array.isArray(copy)) copy.push("host", host);
+  else if (Symbol.iterator in copy) (copy as Map<string, string>).set("host", host);
+  else Reflect.set(copy, "host", host);
   return copy;
 }

@@ -3,7 +3,7 @@ import { type OptionRules, optionRule, readOptions } from "../../options/options
 import type { Balancer } from "../balancer.js";
 import { watchConnectErrors } from "./connect-errors.js";
 import type { Dispatch, RequestOptions, ResponseHandler } from "./dispatch.js";
-import { headerOf, rereadable } from "./headers.js";
+import { headerOf, withHost } from "./headers.js";
 import { ServiceNames } from "./service-names.js";
 import { type ServiceOrigin, ServiceRequest } from "./service-request.js";
 
@@ -41,7 +41,8 @@ const RULES: OptionRules<UndiciInterceptorOptions> = {
  *
  * If no connection could be made, the body is unread, and the caller still waits, the request goes to another instance.
  * A request that was sent is never repeated. A status of 500 or more, a broken response and a timeout count against the
- * instance, and reach the caller as they are. The name for TLS is that of the URL, and so is `Host` unless you set it.
+ * instance, and reach the caller as they are. A status of 4xx ejects no instance, but one that alone responds so gets
+ * fewer calls. The name for TLS is that of the URL, and so is `Host` unless you set it.
  *
  * @param services a balancer for each host, as it stands in the URLs: `orders`, or `orders:3000`. They are not disposed
  * @throws DiscoveryError `INVALID_OPTION`, or `MISCONFIGURED` on Bun and Deno
@@ -65,13 +66,16 @@ export function undiciInterceptor(
     if ("onConnect" in handler && !handler.onRequestStart) {
       throw failure(OWNER, "MISCONFIGURED", "this version of undici is too old. Install undici 8.");
     }
-    const headers = rereadable(options.headers);
+    // Copied now, because the caller may change them for its next request while this one waits.
+    const headers = withHost(options.headers, service.host);
     const request = new ServiceRequest(options, handler, service, headers);
     const gaveUp = (error: unknown) => request.gaveUp(error);
     try {
       const key = keyOf?.(new RequestView(service, options, headers)) ?? undefined;
       const given = key === undefined ? undefined : { key };
-      service.balancer.call(({ address }) => request.attempt(toInstance, address), given).catch(gaveUp);
+      service.balancer
+        .call(({ address }, attempt) => request.attempt(toInstance, address, attempt), given)
+        .catch(gaveUp);
     } catch (error) {
       gaveUp(error);
     }

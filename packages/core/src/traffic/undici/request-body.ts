@@ -22,7 +22,11 @@ export class RequestBody {
 
   get isUnread(): boolean {
     const body = Object(this.value);
-    if (this.#isIterated || body.locked || body.readableFlowing || body.destroyed) return false;
+    // undici lets an empty stream flow to its end, such as the GET that a gateway passes on.
+    if (body.readableEnded && !body.readableDidRead) return true;
+    // A reader that waits for the first chunk would take it from the next attempt.
+    const hasReader = body.locked || body.readableFlowing || body.listenerCount?.("readable") > 0;
+    if (this.#isIterated || hasReader || body.destroyed) return false;
     return !process.getBuiltinModule("node:stream").Readable.isDisturbed(body);
   }
 

@@ -1,7 +1,7 @@
 import { requireOption } from "../../contract/discovery-error.js";
-import { isIPv6 } from "../../contract/endpoint.js";
 import { emitWarning } from "../../runtime/stderr.js";
 import type { Balancer } from "../balancer.js";
+import { isAddress } from "../connect-failure.js";
 import type { ServiceOrigin } from "./service-request.js";
 
 export interface NamedService extends ServiceOrigin {
@@ -26,8 +26,7 @@ export class ServiceNames {
       const isHost = URL.parse(`http://${name}`)?.host === name;
       requireOption(owner, JSON.stringify(name), isHost, "the host of a URL, in lower case and without the port 80");
       for (const { host, hostname, origin, protocol } of [new URL(`http://${name}`), new URL(`https://${name}`)]) {
-        const isAddress = isIPv6(hostname.slice(1, -1)) || /^[\d.]+$/.test(hostname);
-        const servername = protocol === "https:" && !isAddress ? hostname : undefined;
+        const servername = protocol === "https:" && !isAddress(hostname) ? hostname : undefined;
         // `orders` and `orders:443` have the same origin for HTTPS, which belongs to the first form.
         if (host === name || !this.#services.has(origin))
           this.#services.set(origin, { balancer, host, protocol, servername });

@@ -1,7 +1,8 @@
+import type { Attempt } from "../repeated-call.js";
 import { reasonOf, Verdict } from "../verdict.js";
 import { isConnectError } from "./connect-errors.js";
 import type { Dispatch, RequestOptions, ResponseHandler } from "./dispatch.js";
-import { withHost } from "./headers.js";
+import { copyOf } from "./headers.js";
 import { outcomeOf, type Phase } from "./outcome.js";
 import { RequestBody } from "./request-body.js";
 
@@ -28,6 +29,8 @@ export class ServiceRequest implements ResponseHandler {
   readonly #headers: object;
   readonly #body: RequestBody;
   #attempt: PromiseWithResolvers<void> | undefined;
+  /** The attempt as the balancer counts it. A balancer of the program may pass none. */
+  #counted: Attempt | undefined;
   /** That of the present attempt. */
   #origin = "";
   #phase: Phase = "dispatching";
@@ -48,13 +51,14 @@ export class ServiceRequest implements ResponseHandler {
   }
 
   /** Sends the request to one instance. Rejects with a {@link Verdict} unless the instance has responded well. */
-  attempt(dispatch: Dispatch, address: string): Promise<void> {
+  attempt(dispatch: Dispatch, address: string, counted: Attempt | undefined): Promise<void> {
     if (this.#hasFailed) throw new Verdict(undefined);
-    const { host, protocol, servername } = this.#service;
+    const { protocol, servername } = this.#service;
     const origin = `${protocol}//${address}`;
     this.#attempt = Promise.withResolvers();
     this.#origin = origin;
-    const options = { ...this.#options, origin, headers: withHost(this.#headers, host), body: this.#body.value };
+    this.#counted = counted;
+    const options = { ...this.#options, origin, headers: copyOf(this.#headers), body: this.#body.value };
     // undici would take the name for TLS from `Host`, which the client of a gateway can choose.
     if (servername !== undefined) options.servername ??= servername;
     this.#phase = "dispatching";
@@ -99,6 +103,7 @@ export class ServiceRequest implements ResponseHandler {
   onResponseStart(controller: unknown, status: number, received: unknown, text: unknown): void {
     this.#phase = status >= 200 ? "responding" : "sending";
     if (status >= 500) this.#attempt?.reject(new Verdict("failed", `the status ${status}`));
+    else if (status >= 400) this.#counted?.rejected();
     // Each other call lasts until the end of its body.
     else if (/^text\/event-stream/i.test(Object(received)["content-type"])) this.#attempt?.resolve();
     try {

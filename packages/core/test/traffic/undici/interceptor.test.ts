@@ -4,7 +4,7 @@ import { createServer as createHttpsServer } from "node:https";
 import { createServer as createTcpServer } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { Agent, DecoratorHandler, type Dispatcher, fetch } from "undici";
+import { Agent, DecoratorHandler, type Dispatcher, fetch, interceptors } from "undici";
 import { describe, expect, it, vi } from "vitest";
 import { TestAuthority } from "../../../../membership/test/support/certificates.js";
 import { undiciInterceptor } from "../../../src/traffic/index.js";
@@ -37,6 +37,44 @@ describe("a request goes to another instance", () => {
       1,
       1,
     ]);
+  });
+
+  it("with the headers that it had when it was made", async () => {
+    const { request } = clientOf([
+      REFUSING[0],
+      await serve(({ headers }, response) => response.end(headers.authorization)),
+    ]);
+    const headers = { authorization: "" };
+    const responses = ["ann", "bob"].map((user) =>
+      request({ headers: Object.assign(headers, { authorization: user }) }),
+    );
+    expect(await Promise.all(responses)).toEqual(["ann", "bob"]);
+  });
+
+  it("with an empty stream that has ended, as a gateway passes for a GET", async () => {
+    const { dispatcher } = clientOf([REFUSING[0], await serve(echo)]);
+    const body = new Readable({ read() {} });
+    body.push(null);
+    const response = await dispatcher
+      .compose(interceptors.redirect({ maxRedirections: 1 }))
+      .request({ origin: "http://orders", path: "/", method: "POST", body });
+    expect(await response.body.text()).toBe("orders ");
+  });
+
+  it("if the agent resolves the names of the instances", async () => {
+    const lookup = (_: unknown, __: unknown, done: (error: null, all: object[]) => void) =>
+      done(null, [{ address: "127.0.0.1", family: 4 }]);
+    const named = [REFUSING[0], await serve(echo)].map((address) => address.replace("127.0.0.1", "server.test"));
+    expect(await clientOf(named, below(interceptors.dns({ lookup } as never))).request()).toBe("orders ");
+  });
+
+  it("but not if an interceptor of the agent waits for the first chunk of its body", async () => {
+    const compressing: Interceptor = (dispatch) => (options, handler) => {
+      void text(options.body as Readable).catch(() => {});
+      return dispatch({ ...options, body: null }, handler);
+    };
+    const { request } = clientOf([REFUSING[0], await serve(echo)], below(compressing));
+    await expect(request({ body: new PassThrough() })).rejects.toMatchObject({ code: "ECONNREFUSED" });
   });
 
   it("if an address fits no URL", async () => {
@@ -124,6 +162,15 @@ describe("an instance is blamed for", () => {
     await expect(fetch("http://orders/", { dispatcher, signal: caller.signal })).rejects.toThrow();
     await expect.poll(() => total("failures")).toBe(1);
   });
+});
+
+it("an instance that alone responds with 404 gets few calls, and is not ejected", async () => {
+  const instances = [await serve((_, response) => response.writeHead(404).end("none")), await serve(echo)];
+  const { request, total } = clientOf(instances, { key: () => undefined });
+  const bodies = [];
+  for (let call = 0; call < 80; call++) bodies.push(await request());
+  expect(bodies.filter((body) => body === "none").length).toBeOneOf([3, 4, 5, 6, 7, 8, 9, 10]);
+  expect(total("failures")).toBe(0);
 });
 
 describe("an instance is not blamed, and its call ends, after", () => {
