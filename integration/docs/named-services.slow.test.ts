@@ -1,11 +1,16 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { register } from "@prometheus-io/client";
-import { getGlobalDispatcher, setGlobalDispatcher } from "undici";
+import type { Balancer } from "@rollcall/core/traffic";
+import { getGlobalDispatcher } from "undici";
 import { assert, describe, expect, it, onTestFinished, vi } from "vitest";
+import { kubeconfigFile } from "../../adapters/kubernetes/test/support/kubeconfig-file.ts";
+import { slice } from "../../adapters/kubernetes/test/support/objects.ts";
+import { secureStandIn } from "../../adapters/kubernetes/test/support/secure-stand-in.ts";
 import { examplesIn } from "../../scripts/lib/examples.ts";
 import { REPOSITORY } from "../../scripts/lib/workspace.ts";
 import { consul } from "../adapters/consul/program.ts";
+import { temporaryFolder } from "../harness/cleanup.ts";
 import { freePort } from "../harness/ports.ts";
 import { startProgram } from "../harness/processes/start-program.ts";
 import { ConsulServer } from "../harness/servers/consul.ts";
@@ -38,22 +43,58 @@ describe.skipIf(!consul)("with the server of the README", () => {
 
   it("its client gets a response by the name of the service, and both programs end", async () => {
     const { env, server } = await begin();
-    const client = startProgram(readmeModule("undiciInterceptor(", "readme-client.ts"), { env });
+    const withEnd = (code: string) => `${code}\norders[Symbol.dispose]();`;
+    const client = startProgram(readmeModule("undiciInterceptor(", "readme-client.ts", withEnd), { env });
     expect([await client.exited, client.stdout]).toEqual([{ code: 0, signal: null }, "shipped\n"]);
     expect(await server.kill("SIGTERM")).toEqual({ code: 0, signal: null });
+  });
+
+  it("its client still works after its module has run, and gives the names to no other fetch", async () => {
+    const { env } = await begin();
+    vi.stubEnv("CONSUL_HTTP_ADDR", env.CONSUL_HTTP_ADDR);
+    const before = getGlobalDispatcher();
+    const asModule = (code: string) => code.replace(/^console\.log.*/m, "export { dispatcher, orders };");
+    const { dispatcher, orders } = await import(readmeModule("undiciInterceptor(", "readme-module.ts", asModule));
+    using _ = orders;
+    expect(await (await fetch("http://orders/orders/42", { dispatcher })).text()).toBe("shipped");
+    expect(getGlobalDispatcher()).toBe(before);
   });
 
   it("the guide's metrics count the calls of each instance", async () => {
     const { env, port } = await begin();
     vi.stubEnv("CONSUL_HTTP_ADDR", env.CONSUL_HTTP_ADDR);
-    const before = getGlobalDispatcher();
-    onTestFinished(() => setGlobalDispatcher(before));
-    const { getOrder, orders } = await import(exampleModule(GUIDE, "// services.ts"));
+    const { dispatcher, orders } = await import(exampleModule(GUIDE, "// services.ts"));
     using _ = orders;
-    await import(exampleModule(GUIDE, "// metrics.ts"));
+    const { getOrder } = await import(exampleModule(GUIDE, "// get-order.ts"));
+    const { exportTotals } = await import(exampleModule("discovery/balancing", "// metrics.ts"));
+    exportTotals("orders", orders);
     for (const id of [1, 2]) {
-      await (await getOrder(id)).text();
+      expect(await getOrder(id, dispatcher)).toBe("shipped");
       expect(await register.metrics()).toContain(`orders_calls_total{address="127.0.0.1:${port}"} ${id}\n`);
     }
+  });
+
+  it("the client of the move reports a missing permission, calls both registries, and at last only the pod", async () => {
+    const { env, port, server } = await begin();
+    const { access, server: kubernetes } = await secureStandIn();
+    onTestFinished(() => kubernetes[Symbol.asyncDispose]());
+    const podPort = await freePort();
+    const parts = { endpoints: [{ addresses: ["127.0.0.1"] }], ports: [{ port: podPort }] };
+    kubernetes.store.put("shop/endpointslices", slice("orders", "orders-1", parts));
+    kubernetes.tokens.set("token", "client");
+    const folder = temporaryFolder("move", onTestFinished);
+    vi.stubEnv("KUBECONFIG", await kubeconfigFile(folder, { ...access, token: "token", namespace: "shop" }));
+    vi.stubEnv("CONSUL_HTTP_ADDR", env.CONSUL_HTTP_ADDR);
+    using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const { orders }: { orders: Balancer } = await import(exampleModule("recipes/service-calls", "// move.ts"));
+    using _ = orders;
+    const called = async () => new Set(await Promise.all([1, 2, 3, 4].map(() => orders.call(async (to) => to.port))));
+
+    expect(await called()).toEqual(new Set([port]));
+    await expect.poll(() => String(warn.mock.calls), { timeout: 10_000 }).toContain("endpointslices");
+    kubernetes.permissions.set("client", new Set(["list endpointslices", "watch endpointslices"]));
+    await expect.poll(called).toEqual(new Set([port, podPort]));
+    await server.kill("SIGTERM");
+    await expect.poll(called).toEqual(new Set([podPort]));
   });
 });

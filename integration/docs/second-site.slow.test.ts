@@ -25,7 +25,7 @@ it.skipIf(!consul)("the guide's second site gets calls only while the first one 
   const [here, there] = await Promise.all([startSite(), startSite()]);
   const [first, second] = [here.announced, there.announced];
   vi.stubEnv("CONSUL_HTTP_ADDR", here.url);
-  const module = exampleModule("discovery/without-a-cluster", "// sites.ts");
+  const module = exampleModule("discovery/balancing", "// sites.ts");
   writeFileSync(module, readFileSync(module, "utf8").replace(/https:[^"]*/, there.url));
   const { orders }: { orders: Balancer } = await import(module);
   using _ = orders;

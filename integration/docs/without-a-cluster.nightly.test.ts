@@ -71,13 +71,19 @@ describe.skipIf(!namespaces || !consul || !etcd || !postgres).each(["consul", "e
     }, async () => {
       const site = await Site.create(REGISTRY, onTestFinished);
       const { adapt, env } = await REGISTRIES[name](site);
-      const [program, services, other] = ["// server.ts", "// services.ts", "// orders.ts"].map((marker) =>
+      const [program, services, request] = ["// server.ts", "// services.ts", "// get-order.ts"].map((marker) =>
         adapt(exampleModule("discovery/without-a-cluster", marker)),
       );
+      const other = adapt(exampleModule("discovery/other-clients", "// orders.ts"));
       const start = (number: number) =>
         new NodeProcess(String(program), { ...site.machine(number).processOptions, env });
       const servers = new Map([1, 2, 3].map((number) => [number, start(number)]));
-      const options = { ...site.machine(CLIENT).processOptions, env, setup: { services, other }, serves: true };
+      const options = {
+        ...site.machine(CLIENT).processOptions,
+        env,
+        setup: { services, request, other },
+        serves: true,
+      };
       const client = new NodeProcess<never, CallingHandlers>(CALLER, options);
       const untilListed = async () => {
         const wanted = [...servers.keys()].sort().map((number) => `${addressOf(number)}:8080`);

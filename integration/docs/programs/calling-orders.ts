@@ -9,9 +9,11 @@ export type CallingHandlers = typeof handlers;
 
 const CALLERS = 4;
 
-const setup = readSetup<Record<"services" | "other", string>>();
+const setup = readSetup<Record<"services" | "request" | "other", string>>();
 const [named, other] = [await import(setup.services), await import(setup.other)];
-const gateway = fastify().register(proxy, { upstream: "http://orders", undici: named.dispatcher, retryMethods: [] });
+const { getOrder } = await import(setup.request);
+const { dispatcher } = named;
+const gateway = fastify().register(proxy, { upstream: "http://orders", undici: dispatcher, retryMethods: [] });
 const gatewayUrl = await gateway.listen({ host: "127.0.0.1", port: 0 });
 
 async function read(responding: Promise<Response>): Promise<void> {
@@ -21,8 +23,8 @@ async function read(responding: Promise<Response>): Promise<void> {
 }
 
 const CLIENTS = {
-  fetch: () => read(named.getOrder(42)),
-  axios: () => axios.get("http://orders/orders/42", { adapter: "fetch", timeout: 5_000 }),
+  fetch: () => getOrder(42, dispatcher),
+  axios: () => axios.get("http://orders/orders/42", { adapter: "fetch", fetchOptions: { dispatcher }, timeout: 5_000 }),
   gateway: () => read(fetch(`${gatewayUrl}/orders/42`, { signal: AbortSignal.timeout(5_000) })),
   call: () => other.getOrder(42),
 };

@@ -126,10 +126,10 @@ it.skipIf(!consul)("the client of the guide calls its server, and both end by th
   await using registry = await ConsulServer.start(consul as Program);
   const env = { CONSUL_HTTP_ADDR: registry.url, HOST: "127.0.0.1", PORT: String(await freePort()) };
   const [serverFile, clientFile] = [
-    exampleModule("discovery/without-a-cluster", "// grpc-server.ts"),
-    exampleModule("discovery/without-a-cluster", "// grpc-client.ts"),
+    exampleModule("discovery/grpc", "// grpc-server.ts"),
+    exampleModule("discovery/grpc", "// grpc-client.ts"),
   ];
-  const page = readFileSync(join(import.meta.dirname, "../../../docs/discovery/without-a-cluster.md"), "utf8");
+  const page = readFileSync(join(import.meta.dirname, "../../../docs/discovery/grpc.md"), "utf8");
   writeFileSync(join(dirname(serverFile), "orders.proto"), /```proto\n(.*?)```/s.exec(page)?.[1] ?? "");
   const server = run([serverFile], env);
   await server.line((line) => line === "registered");

@@ -375,6 +375,6 @@ it("the tested versions are the ends of the range in the docs", () => {
   const read = (url: string) => readFileSync(new URL(url, import.meta.url), "utf8");
   const versionOf = (name: string): string => JSON.parse(read(import.meta.resolve(`${name}/package.json`))).version;
   const range = `${versionOf("grpc-js-1.12")} to ${versionOf("@grpc/grpc-js").replace(/\.\d+$/, "")}`;
-  for (const page of ["docs/discovery/without-a-cluster.md", "packages/grpc/README.md"])
+  for (const page of ["docs/discovery/grpc.md", "packages/grpc/README.md"])
     expect(read(`../../../${page}`)).toContain(range);
 });
