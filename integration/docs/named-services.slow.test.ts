@@ -86,15 +86,20 @@ describe.skipIf(!consul)("with the server of the README", () => {
     vi.stubEnv("KUBECONFIG", await kubeconfigFile(folder, { ...access, token: "token", namespace: "shop" }));
     vi.stubEnv("CONSUL_HTTP_ADDR", env.CONSUL_HTTP_ADDR);
     using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    const { orders }: { orders: Balancer } = await import(exampleModule("recipes/service-calls", "// move.ts"));
-    using _ = orders;
-    const called = async () => new Set(await Promise.all([1, 2, 3, 4].map(() => orders.call(async (to) => to.port))));
+    const module = exampleModule("recipes/service-calls", "// move.ts");
+    const startClient = async (name: string): Promise<Balancer> => (await import(`${module}?${name}`)).orders;
+    const calledBy = async (client: Balancer) =>
+      new Set(await Promise.all([1, 2, 3, 4].map(() => client.call(async (to) => to.port))));
 
-    expect(await called()).toEqual(new Set([port]));
+    using refused = await startClient("refused");
+    expect(await calledBy(refused)).toEqual(new Set([port]));
     await expect.poll(() => String(warn.mock.calls), { timeout: 10_000 }).toContain("endpointslices");
+
     kubernetes.permissions.set("client", new Set(["list endpointslices", "watch endpointslices"]));
-    await expect.poll(called).toEqual(new Set([port, podPort]));
+    // The first client would ask again only after its backoff.
+    using permitted = await startClient("permitted");
+    await expect.poll(() => calledBy(permitted)).toEqual(new Set([port, podPort]));
     await server.kill("SIGTERM");
-    await expect.poll(called).toEqual(new Set([podPort]));
+    await expect.poll(() => calledBy(permitted)).toEqual(new Set([podPort]));
   });
 });
