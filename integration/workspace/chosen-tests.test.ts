@@ -26,7 +26,7 @@ it("npm test has tests of each package that has any", () => {
 });
 
 it("npm test builds for tests that start processes, and not for tests that run on the sources", () => {
-  expect(needBuild(["packages/cluster/test/processes.test.ts"])).toBe(true);
+  expect(needBuild(["packages/cluster/test/processes.long.test.ts"])).toBe(true);
   expect(needBuild(["packages/core/test/a.test.ts"])).toBe(false);
 });
 
