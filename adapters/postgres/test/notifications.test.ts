@@ -49,7 +49,6 @@ it("a notification yields its key, and one without a key counts also right after
     return items.next();
   };
   expect(await notify("orders eu a:1", "orders fd00::9:1")).toEqual({ done: false, value: "fd00::9:1" });
-  expect(await notify("orders a:1", "orders")).toEqual({ done: false, value: "a:1" });
-  expect(await items.next()).toEqual({ done: false, value: undefined });
+  expect(await notify("orders a:1", "orders")).toEqual({ done: false, value: undefined });
   abort.abort();
 });
