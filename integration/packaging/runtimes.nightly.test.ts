@@ -93,7 +93,8 @@ it.each(["node", "bun", "deno"] as const)("%s runs a simulated cluster with valu
 
 describe("host refuses a stored class with a changing field", () => {
   const REFUSAL = /changes its field #\w+ in pay.*onWritesUndone/;
-  const banner = 'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);';
+  const banner =
+    'import { createRequire as requireOf } from "node:module"; const require = requireOf(import.meta.url);';
 
   /** Bundles into a folder that has no packages. */
   async function bundle(format: "esm" | "cjs"): Promise<string> {
@@ -101,7 +102,16 @@ describe("host refuses a stored class with a changing field", () => {
     onTestFinished(() => rmSync(dirname(outfile), { recursive: true }));
     const entryPoints = [join(consumer.folder, "refuses.mts")];
     const js = format === "esm" ? banner : "";
-    await build({ entryPoints, outfile, format, bundle: true, minify: true, platform: "node", banner: { js }, logLevel: "error" });
+    await build({
+      entryPoints,
+      outfile,
+      format,
+      bundle: true,
+      minify: true,
+      platform: "node",
+      banner: { js },
+      logLevel: "error",
+    });
     return outfile;
   }
 

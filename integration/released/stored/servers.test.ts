@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { consulDiscovery } from "@rollcall/consul";
+import type { Announcer } from "@rollcall/core";
 import { postgresStore } from "@rollcall/postgres";
 import { beforeAll, describe, type ExpectStatic, it } from "vitest";
 import { atEnd, once } from "../../adapters/kubernetes/support/at-end.ts";
@@ -11,7 +12,15 @@ import { DATABASES, queryPostgres } from "./support/databases.ts";
 import { asJson, type Fixture, fixturesOf, READ_AT, setCalendar, textIn } from "./support/fixtures.ts";
 import { rollcall, today } from "./support/packages.ts";
 import { REGISTRIES } from "./support/registries.ts";
-import { acquire, HELD_KEY, openAdapter, type RegistryRecords, VALUE_KEY } from "./support/registry-records.ts";
+import {
+  acquire,
+  HELD_KEY,
+  openAdapter,
+  type RegistryRecords,
+  VALUE_KEY,
+  WITH_WORKER_RECORDS,
+  workerOf,
+} from "./support/registry-records.ts";
 import type { Place, ServerKind } from "./support/server-kind.ts";
 
 const onEnd = atEnd();
@@ -80,6 +89,24 @@ describe("the records of discoveries and leases", () => {
             expect(stored?.value).toBe(value);
             expect(await lease?.values?.replace(VALUE_KEY, "next", { version: stored?.version })).toBeDefined();
           }
+        },
+      );
+    }
+  }
+
+  for (const { adapter, isMissing, restore } of [...databases, ...registries]) {
+    for (const fixture of WITH_WORKER_RECORDS.includes(adapter) ? fixturesOf(`${adapter}-workers`) : []) {
+      it.skipIf(isMissing).concurrent(
+        `that workers of ${fixture.commit} have written to ${adapter} keep their address listed when a new worker stops`,
+        async ({ expect }) => {
+          const { instance, service } = expectedOf(fixture).registry as RegistryRecords;
+          const place = await restore(fixture);
+          for (const name of [service, `${service}#workers`]) await place.moveExpiry?.(name);
+          await using parts = openAdapter(today, adapter, place, service);
+          expect(await parts.discovery?.lookup()).toEqual([instance]);
+          const announcement = await (parts.discovery as unknown as Announcer).announce(workerOf(43));
+          await announcement[Symbol.asyncDispose]();
+          expect(await parts.discovery?.lookup()).toEqual([instance]);
         },
       );
     }

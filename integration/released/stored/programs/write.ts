@@ -9,7 +9,13 @@ import { DATABASES, POSTGRES } from "../support/databases.ts";
 import { asJson, FIXTURES, fromLines, READ_AT, setCalendar, toLines, WRITTEN_AT } from "../support/fixtures.ts";
 import { packagesIn, rollcall } from "../support/packages.ts";
 import { CONSUL, REGISTRIES } from "../support/registries.ts";
-import { INSTANCE, writeRegistry } from "../support/registry-records.ts";
+import {
+  INSTANCE,
+  SHARED_PORT,
+  WITH_WORKER_RECORDS,
+  writeRegistry,
+  writeWorkers,
+} from "../support/registry-records.ts";
 import { type Header, readScene, SCENES, SIMULATED_PARTS } from "../support/scenes.ts";
 import type { Place, ServerKind } from "../support/server-kind.ts";
 import { PART_NAMES, writeShop } from "../support/shop.ts";
@@ -122,6 +128,14 @@ async function writeConsulCatalog(onEnd: Cleanup): Promise<void> {
   saveExpected("consul-catalog", { registry: { service, instance: INSTANCE } });
 }
 
+async function writeWorkersTo(kind: ServerKind, onEnd: Cleanup): Promise<void> {
+  const { adapter, dumpFile } = kind;
+  const place = await (await start(kind, onEnd))("written");
+  const service = `workers-${commit}`;
+  save(`${adapter}-workers/${dumpFile}`, await writeWorkers(load, adapter, place, service));
+  saveExpected(`${adapter}-workers`, { registry: { service, instance: SHARED_PORT } });
+}
+
 function saveExpected(folder: string, expected: Expected): void {
   save(`${folder}/expected.json`, `${format(asJson(expected), 2)}\n`);
 }
@@ -150,6 +164,11 @@ const writers: Record<string, (onEnd: Cleanup) => Promise<void>> = {
   "postgres-in-public": (onEnd) => writeWithSchemaInUrl("public", onEnd),
   ...Object.fromEntries(
     [...DATABASES, ...REGISTRIES].map((kind) => [kind.adapter, (onEnd: Cleanup) => writeServer(kind, onEnd)]),
+  ),
+  ...Object.fromEntries(
+    [...DATABASES, ...REGISTRIES]
+      .filter(({ adapter }) => WITH_WORKER_RECORDS.includes(adapter))
+      .map((kind) => [`${kind.adapter}-workers`, (onEnd: Cleanup) => writeWorkersTo(kind, onEnd)]),
   ),
 };
 

@@ -80,3 +80,19 @@ export async function writeRegistry(load: Load, adapter: string, place: Place, s
   };
   return { records, dump: await place.dump() };
 }
+
+/** The registries that have one record for each address, so that its workers note their readiness beside it. */
+export const WITH_WORKER_RECORDS = ["redis", "postgres", "mysql", "mongodb"];
+export const SHARED_PORT = { host: "10.0.0.9", port: 8080, metadata: { zone: "Zürich" } };
+
+/** A worker of `node:cluster` at {@link SHARED_PORT}. */
+export const workerOf = (pid: number): ServiceInstance => ({ ...SHARED_PORT, id: `10.0.0.9:8080:worker-${pid}` });
+
+/** @returns the dump from a moment at which one worker of an address is ready, and another is not */
+export async function writeWorkers(load: Load, adapter: string, place: Place, service: string): Promise<string> {
+  await using parts = openAdapter(load, adapter, place, service);
+  const announcer = parts.discovery as ServiceDiscovery & Announcer;
+  await using _ready = await announcer.announce(workerOf(41));
+  await using _paused = await announcer.announce({ ...workerOf(42), metadata: { ready: "false" } });
+  return await place.dump();
+}
