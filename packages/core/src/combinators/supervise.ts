@@ -1,6 +1,7 @@
 import { type DiscoveryError, ended, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import type { SessionRequest } from "../define/discovery-definition.js";
+import { seriesReader } from "../define/series-reader.js";
 import { readListing, sameWithRemovals } from "../listings/listing.js";
 import { checkOptionNames } from "../options/options.js";
 import { abortable, openScope, type Scope } from "../runtime/abort.js";
@@ -123,9 +124,11 @@ function createSupervisor(discovery: ServiceDiscovery, options: SuperviseOptions
     };
     try {
       const request = { signal, report, followsRemovals: true };
+      // A discovery that is not made with `defineDiscovery` may create all its entries anew.
+      const read = seriesReader(readListing);
       const reading = forEach(discovery.subscribe(request), signal, (raw) => {
         stopWaiting();
-        const latest = readListing(raw, { name, report });
+        const latest = read(raw, { name, report });
         // An unchanged listing stays the same object, so that readers of the status can compare it.
         if (!listing || !sameWithRemovals(listing, latest)) listing = latest;
         failures = 0;

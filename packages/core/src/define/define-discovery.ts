@@ -1,7 +1,6 @@
 import { ended, toDiscoveryError } from "../contract/discovery-error.js";
 import type { Announcer, DiscoveryRequest, Listing, ServiceDiscovery } from "../contract/service-discovery.js";
-import { KeyCounts } from "../listings/list-changes.js";
-import { type InstanceLike, readListing, sameListing, sameWithRemovals, uniqueKeysOf } from "../listings/listing.js";
+import { type InstanceLike, readListing, sameListing, sameWithRemovals } from "../listings/listing.js";
 import { removalEntries } from "../listings/removal.js";
 import { abortable, within } from "../runtime/abort.js";
 import { forEach } from "../runtime/async-iteration.js";
@@ -15,9 +14,9 @@ import { CheckedWatch } from "./checked-watch.js";
 import { ClientUses } from "./client-uses.js";
 import { checkDefinition, type DiscoveryDefinition, type Listed, type SessionRequest } from "./discovery-definition.js";
 import { followChanges } from "./follow-changes.js";
-import { InstanceCache } from "./instance-cache.js";
 import { keepRegistered } from "./keep-registered.js";
 import { RecentRemovals } from "./recent-removals.js";
+import { seriesReader } from "./series-reader.js";
 import { SessionRecords } from "./session-records.js";
 import { StaleStart } from "./stale-start.js";
 
@@ -172,16 +171,12 @@ export function defineDiscovery(definition: DiscoveryDefinition): DefinedDiscove
 /** Normalizes the listings of a session. Reports a malformed record once, not at each poll. */
 function normalizer(definition: DiscoveryDefinition, report: DiscoveryRequest["report"]): Normalize {
   let known = new Set<string>();
-  const keys = new KeyCounts(uniqueKeysOf);
-  const cache = new InstanceCache();
+  const [read, readWithRemovals] = [seriesReader(readListing), seriesReader(readListing)];
   const removals = definition.removesOnPurpose && new RecentRemovals(definition.clock ?? systemClock);
   return (raw) => {
-    cache.beginListing();
     const now = new Set<string>();
-    const listing = readListing(raw, {
+    const listing = read(raw, {
       ...definition,
-      readEntry: cache.read,
-      keys,
       report(problem) {
         now.add(problem.message);
         if (!known.has(problem.message)) report?.(problem);
@@ -190,7 +185,7 @@ function normalizer(definition: DiscoveryDefinition, report: DiscoveryRequest["r
     known = now;
     if (!removals) return listing;
     const entries = removals.follow([...listing, ...removalEntries(listing)], listing.length > 0);
-    return readListing(entries, { name: definition.name, keys });
+    return readWithRemovals(entries, { name: definition.name });
   };
 }
 

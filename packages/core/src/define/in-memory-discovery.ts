@@ -5,6 +5,7 @@ import { checkOptionNames } from "../options/options.js";
 import { type ListingChannel, listingChannel } from "../runtime/conflating-channel.js";
 import { onAbort } from "../runtime/detached.js";
 import { type DefinedDiscovery, defineDiscovery } from "./define-discovery.js";
+import { seriesReader } from "./series-reader.js";
 
 /** A discovery for tests and examples, which the program fills itself. */
 export interface InMemoryDiscovery extends DefinedDiscovery, Announcer {
@@ -43,25 +44,22 @@ export function inMemoryDiscovery(
   const announced = new Map<string, ServiceInstance>();
   let byHand: Listing = [];
 
-  const read = (instances: Iterable<InstanceLike>) =>
-    normalizeListing(instances, {
-      ...options,
-      name,
-      report(problem) {
-        throw problem;
-      },
-    });
-  const listing = () => read([...byHand, ...announced.values()]);
+  const report = (problem: Error) => {
+    throw problem;
+  };
+  const reading = { ...options, name, report };
+  const [readByHand, readAll] = [seriesReader(), seriesReader()];
+  const listing = () => (announced.size === 0 ? byHand : readAll([...byHand, ...announced.values()], reading));
   const publish = () => {
     for (const session of sessions) session.push(listing());
   };
   const set = (instances: Iterable<InstanceLike>) => {
-    byHand = read(instances);
+    byHand = readByHand(instances, reading);
     publish();
   };
   const except = (instances: InstanceLike[]) => {
-    const keys = read(instances).map(instanceKey);
-    return byHand.filter((instance) => !keys.includes(instanceKey(instance)));
+    const keys = new Set(normalizeListing(instances, reading).map(instanceKey));
+    return byHand.filter((instance) => !keys.has(instanceKey(instance)));
   };
   set(initial);
   const discovery = defineDiscovery({
