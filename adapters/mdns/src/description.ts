@@ -6,7 +6,8 @@ import { createDiscovery } from "./discovery.js";
 export const mdnsAdapter: AdapterDescription = {
   schemes: ["mdns"],
   examples: ["mdns:orders"],
-  whenEmpty: "No instance on the local network responded. Routers and most container networks do not forward multicast.",
+  whenEmpty:
+    "No instance on the local network responded. Routers and most container networks do not forward multicast.",
   optionTypes: { interfaces: "list", port: "number", maxInstances: "number" },
   syntax: "name",
   discovery: ({ path, options }) => createDiscovery({ service: "", ...withParts({ service: path }, options) }),

@@ -109,7 +109,9 @@ describe.each(["oldest", "newest"] as const)("with the %s grpc-js", (version) =>
     const orders = inMemoryDiscovery();
     register({ orders }, { graceMs: 0 });
     const client = connect({ ...options, "grpc.initial_reconnect_backoff_ms": 5 });
-    const empty = unavailable("rollcall:///orders: memory lists no instance. Check the name of the service, and that its servers run.");
+    const empty = unavailable(
+      "rollcall:///orders: memory lists no instance. Check the name of the service, and that its servers run.",
+    );
     for (let round = 0; round < 2; round++) {
       await expect.poll(() => ask(client).catch((error) => error)).toMatchObject(empty);
       const waiting = ask(client, new grpc.Metadata({ waitForReady: true }));

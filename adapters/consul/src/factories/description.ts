@@ -18,7 +18,8 @@ function optionsOf(url: AdapterUrl): AdapterUrl["options"] {
 export const consulAdapter: AdapterDescription = {
   schemes: ["consul"],
   examples: ["consul://127.0.0.1:8500/orders"],
-  whenEmpty: "Consul responded, and has no instance of this service with a current check. Check the name of the service.",
+  whenEmpty:
+    "Consul responded, and has no instance of this service with a current check. Check the name of the service.",
   acceptsUser: true,
   optionTypes: {
     url: "list",

@@ -89,7 +89,10 @@ describe.for(Object.entries(COMPILERS))("a stored class without onWritesUndone, 
     ["a list of the storage", "#lines; onStart() { this.#lines = this.context.storage.list('lines'); }"],
     ["only another this", "static made() { this.n++; } add() { return { bump() { this.n++; } }; }"],
     ["a date that it adds to", "#start = today(); add(days) { return this.#start.add({ days }); }"],
-    ["a sorted copy of a constant", "#rows = [2, 1]; add() { let rows = this.#rows; rows = rows.slice(); rows.sort(); }"],
+    [
+      "a sorted copy of a constant",
+      "#rows = [2, 1]; add() { let rows = this.#rows; rows = rows.slice(); rows.sort(); }",
+    ],
     ["only words", "add() { /* this.n = 1 */ return 'this.n++'; }"],
     ["the hook as a field", "onWritesUndone = () => {}; add() { this.n = 1; }"],
   ])("is hosted if it has %s", ([, body]) => {
@@ -130,7 +133,13 @@ describe("the refusal of a changing field", () => {
 
   it.for([
     ["proxy", new Proxy(class Opaque extends Base {}, {})],
-    ["function", Object.setPrototypeOf(Object.assign(function Opaque() {}, { prototype: Object.create(Base.prototype) }), Base)],
+    [
+      "function",
+      Object.setPrototypeOf(
+        Object.assign(function Opaque() {}, { prototype: Object.create(Base.prototype) }),
+        Base,
+      ),
+    ],
   ])("is replaced by a warning if the class is a %s, whose source cannot be read", ([name, actor]) => {
     warn.mockClear();
     entities(system).host(name, { actor, store: true });

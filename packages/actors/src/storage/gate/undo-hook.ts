@@ -15,11 +15,18 @@
 import type { Clock, Timer } from "@rollcall/core";
 import { detached } from "@rollcall/core/internal";
 import { type CallEnd, inScope } from "../../kernel/index.js";
-import type { OutputGate } from "./output-gate.js";
-import { Turn } from "./turn.js";
+import { Turn, type TurnGate } from "./turn.js";
 
 export interface ResettingActor {
   onWritesUndone?(): unknown;
+}
+
+/** What the hook needs of the `OutputGate` of its instance. The members are described there. */
+interface HookGate extends TurnGate {
+  readonly name: string;
+  readonly failure: Error | undefined;
+  readonly draft: TurnGate["draft"] & { doubtFields(by: Turn, why: string): void };
+  releaseCalls(): void;
 }
 
 /** What the hooks of all instances of a type share. */
@@ -44,12 +51,12 @@ interface PendingRun {
 const UNHEARD: CallEnd = { succeed() {}, fail() {} };
 
 export class UndoHook {
-  readonly #gate: OutputGate;
+  readonly #gate: HookGate;
   readonly #actor: ResettingActor;
   readonly #rules: UndoHookRules;
   #pending: PendingRun | undefined;
 
-  constructor(gate: OutputGate, actor: ResettingActor, rules: UndoHookRules) {
+  constructor(gate: HookGate, actor: ResettingActor, rules: UndoHookRules) {
     this.#gate = gate;
     this.#actor = actor;
     this.#rules = rules;

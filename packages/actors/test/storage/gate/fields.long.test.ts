@@ -166,8 +166,8 @@ describe("a copy that loads slowly", () => {
     await using world = await opened((load) => load(), kind, reentrant);
     const { wallet } = world;
     const refusal = wallet.pay(500, true).catch((error) => Promise.all([error.remote.message, wallet.cents()]));
-    const [[message, queried], next] = await world.clock.settle(Promise.all([refusal, wallet.pay(0)]));
-    expect([message, queried, next, world.instances()]).toEqual(["declined", 900, 900, 1]);
+    const outcomes = await world.clock.settle(Promise.all([refusal, wallet.pay(0)]));
+    expect([...outcomes.flat(), world.instances()]).toEqual(["declined", 900, 900, 1]);
   });
 
   it("is whole before onStop saves it", async () => {
