@@ -297,3 +297,20 @@ describe("a balancer of merged sources", () => {
     expect(reports.map((message) => /\w refuses/.exec(message)?.[0])).toEqual(["b refuses", "b refuses", "a refuses"]);
   });
 });
+
+it("a balancer parses only the changed entries of a discovery that creates them all anew", async () => {
+  const listings = ["ab", "abc"].map((hosts) => [...hosts].map((host) => ({ host, port: 9, metadata: { zone: "x" } })));
+  const next = Promise.withResolvers<void>();
+  async function* subscribe() {
+    yield listings[0] ?? [];
+    yield await next.promise.then(() => listings[1] ?? []);
+    await new Promise(() => {});
+  }
+  using orders = balancer({ name: "mine", lookup: async () => [], subscribe });
+  const metadataOf = async (calls: number) =>
+    await Promise.all(Array.from({ length: calls }, () => orders.call(({ metadata }) => metadata)));
+  const before = await metadataOf(2);
+  next.resolve();
+  await expect.poll(() => orders.explain().length).toBe(3);
+  expect(new Set([...before, ...(await metadataOf(3))]).size).toBe(3);
+});

@@ -120,6 +120,23 @@ describe("the choice of an instance", () => {
     expect(counts.slice(2)).toEqual([0, 0]);
   });
 
+  it("ejects only briefly while all instances shed some calls", () => {
+    const { run, upstreams } = service("aaaa");
+    const shedding = (nth: number): Outcome => (nth % 50 === 0 ? "failed" : "ok");
+    run(2_000, (_, nth) => [shedding(nth), 1]);
+    run(30, (port) => [port === 0 ? "failed" : "ok", 1]);
+    expect(upstreams.explain()[0]).toMatchObject({
+      totals: { ejections: 1 },
+      ejectedForMs: expect.toSatisfy((ms) => ms <= 125),
+    });
+  });
+
+  it("counts a call as load for longer if most calls take seconds", () => {
+    const { run, upstreams } = service("aaaa");
+    run(3_500, () => ["ok", 4_000]);
+    expect(upstreams.explain().reduce((sum, { load }) => sum + load, 0)).toBe(3_500);
+  });
+
   it("keeps as many calls in a small zone as it has instances for", () => {
     expect(service("abbbbcccc", "a").run(900)[0]).toBeCloseTo(300, -1);
   });
