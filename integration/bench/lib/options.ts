@@ -5,7 +5,7 @@ export interface Option<Value> {
   readonly about: string;
   /** The accepted values, for the help and for errors. */
   readonly takes?: string;
-  /** @throws RangeError if the value is not accepted */
+  /** @throws if the value is not accepted */
   read(given: string | undefined, isQuick: boolean): Value;
 }
 
@@ -43,6 +43,11 @@ export function oneOf<const Name extends string>(about: string, names: readonly 
 export function someOf<Name extends string>(about: string, names: readonly Name[]): Option<Name[] | undefined> {
   const read = (given?: string) => given?.split(",").map((part) => toName(part, names));
   return { type: "string", about, takes: `some of: ${names.join(", ")}`, read };
+}
+
+export function pattern(about: string): Option<RegExp | undefined> {
+  const read = (given?: string) => (given === undefined ? undefined : new RegExp(given));
+  return { type: "string", about, takes: "a regular expression", read };
 }
 
 export function required<Value>(option: Option<Value | undefined>): Option<Value> {
