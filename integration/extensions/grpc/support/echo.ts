@@ -8,6 +8,7 @@ export type Grpc = typeof newest;
 export const VERSIONS = { oldest: oldest as unknown as Grpc, newest };
 
 const PATH = "/test.Echo/Name";
+const STREAM_PATH = "/test.Echo/Names";
 const encode = (text: string) => Buffer.from(text);
 const decode = (bytes: Buffer) => bytes.toString();
 
@@ -32,6 +33,10 @@ export async function startEcho(name: string, options: EchoOptions = {}): Promis
     (async () => onCall?.(call))().then(() => respond(null, name), respond);
   };
   server.register(PATH, handle, encode, decode, "unary");
+  const handleStream: newest.handleBidiStreamingCall<string, string> = (stream) => {
+    stream.on("data", () => stream.write(name)).on("end", () => stream.end());
+  };
+  server.register(STREAM_PATH, handleStream, encode, decode, "bidi");
   const port = await new Promise<number>((resolve, reject) => {
     const address = formatEndpoint({ host, port: options.port ?? 0 });
     server.bindAsync(address, credentials, (error, bound) => (error ? reject(error) : resolve(bound)));
@@ -48,6 +53,29 @@ export function ask(client: newest.Client, metadata?: newest.Metadata): Promise<
       ? client.makeUnaryRequest(PATH, encode, decode, "name?", metadata, done)
       : client.makeUnaryRequest(PATH, encode, decode, "name?", done);
   });
+}
+
+export interface EchoStream {
+  /** Sends a message, and resolves with the name of the server. */
+  ask(): Promise<string>;
+  /** Resolves when the stream has ended with the status `OK`. */
+  end(): Promise<unknown>;
+}
+
+/** Opens a stream in both directions. The server responds to each message at once, without `onCall`. */
+export function openStream(client: newest.Client): EchoStream {
+  const stream = client.makeBidiStreamRequest(STREAM_PATH, encode, decode);
+  const responses: AsyncIterator<string> = stream[Symbol.asyncIterator]();
+  return {
+    async ask() {
+      stream.write("name?");
+      return (await responses.next()).value;
+    },
+    end() {
+      stream.end();
+      return responses.next();
+    },
+  };
 }
 
 /** The servers that respond to twelve calls in a row, sorted. */
