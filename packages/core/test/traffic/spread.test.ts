@@ -131,10 +131,12 @@ describe("the choice of an instance", () => {
     });
   });
 
-  it("counts a call as load for longer if most calls take seconds", () => {
-    const { run, upstreams } = service("aaaa");
-    run(3_500, () => ["ok", 4_000]);
-    expect(upstreams.explain().reduce((sum, { load }) => sum + load, 0)).toBe(3_500);
+  it("gives healthy instances their share beside streams that stay open on all of them", () => {
+    const { report, run } = service("aaaaaa");
+    run(60);
+    run(3_000, () => ["ok", Infinity]);
+    for (const count of run(30_000, () => ["ok", Infinity])) expect(count / 5_000).toBeCloseTo(1, 1);
+    expect(report).not.toHaveBeenCalled();
   });
 
   it("keeps as many calls in a small zone as it has instances for", () => {

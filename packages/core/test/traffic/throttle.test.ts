@@ -96,7 +96,7 @@ it("an instance does not become slow because the others become fast", async () =
 
 it("one of two instances that rejects all calls gets few, and is not ejected", async () => {
   const { reports, share, status } = client("ab");
-  expect(await share(500, rejectingA)).toBeLessThan(0.05);
+  expect(await share(1_500, rejectingA)).toBeLessThan(0.05);
   expect([reports, status()?.totals.ejections]).toEqual([[expect.stringContaining("it rejects calls")], 0]);
 });
 

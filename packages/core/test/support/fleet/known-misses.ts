@@ -7,8 +7,6 @@ type Ceilings = Partial<Pick<Figures, "p99Ms" | "failed">>;
  * limit of its figure, so that the row cannot get worse unnoticed. A p99 that reaches the timeout has no ceiling.
  */
 export const KNOWN_MISSES: Readonly<Record<string, Readonly<Record<number, Ceilings>>>> = {
-  // An instance that sheds load is ejected, so its capacity is lost while the others are full.
-  "overload 105%, shed at 8": { 1: { failed: 13 } },
   // One slow instance of two or three looks like the only one whose responses are right, so its successes throttle nothing.
   "2 instances, one 10x slower": { 1: { p99Ms: 850 }, 50: { p99Ms: Infinity, failed: 14 } },
   "3 instances, one 10x slower": { 1: { p99Ms: 600 }, 50: { p99Ms: Infinity, failed: 1.5 } },

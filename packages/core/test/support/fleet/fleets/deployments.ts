@@ -112,7 +112,7 @@ export const DEPLOYMENTS: Fleets = {
     callsPerSecond: 1_440,
     workMs: steadyWork,
   },
-  "three zones, 5% long polls, share at home": { ...THREE_ZONES, openMs: longPolls, share: [30, 100] },
+  "three zones, 5% long polls, share at home": { ...THREE_ZONES, openMs: longPolls, share: [80, 100] },
   "three zones, 40 open streams each, share at home": { ...THREE_ZONES, streams: 40, share: [90, 100] },
   "second priority beside a slow instance": {
     slots: 10_000,
