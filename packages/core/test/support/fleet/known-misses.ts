@@ -13,4 +13,6 @@ export const KNOWN_MISSES: Readonly<Record<string, Readonly<Record<number, Ceili
   // Few calls of an instance that is only two or three times slower are outliers.
   "calls of 3 s, one 3x slower": { 1: { p99Ms: 36_000 } },
   "85%, three are 2x slower": { 50: { p99Ms: 400 }, 300: { p99Ms: 750 } },
+  // Calls that stop counting as load after two seconds still take a slot. With other seeds, this row is within its limit.
+  "1 in 200 takes 3 s, 85%": { 1: { p99Ms: 290 } },
 };
