@@ -32,6 +32,8 @@ export function generateValues(dictionary: Dictionary, seed: number, count: numb
   /** Keys that lead from an ordinary value to a built-in object, if code follows them as properties. */
   const walk = (from: object, steps: number): string[] => {
     const key = shuffled([...hooks, "prototype"]).find((each) => {
+      // Reading these two properties of a function throws.
+      if (typeof from === "function" && (each === "arguments" || each === "caller")) return false;
       const next: unknown = Reflect.get(from, each);
       return Object(next) === next;
     });
