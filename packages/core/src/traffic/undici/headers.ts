@@ -24,11 +24,18 @@ export function copyOf(headers: object): object {
 /** Copies the headers, and adds `Host` unless they have it. An iterator can be read only once, so it becomes an array. */
 export function withHost(headers: unknown, host: string): object {
   const given = Object(headers ?? {});
-  const copy =
-    Symbol.iterator in given && !Array.isArray(given) && !("set" in given) ? [...given].flat() : copyOf(given);
+  if (!(Symbol.iterator in given)) {
+    if (headerOf(given, "host") !== null) return { ...given };
+    // V8 is several times slower if a property is added after a spread. The assignment replaces `host: undefined`.
+    const copy = { host, ...given };
+    copy.host = host;
+    return copy;
+  }
+  const copy = (Array.isArray(given) || "set" in given ? copyOf(given) : [...given].flat()) as
+    | unknown[]
+    | Map<string, string>;
   if (headerOf(copy, "host") !== null) return copy;
   if (Array.isArray(copy)) copy.push("host", host);
-  else if (Symbol.iterator in copy) (copy as Map<string, string>).set("host", host);
-  else Reflect.set(copy, "host", host);
+  else copy.set("host", host);
   return copy;
 }
