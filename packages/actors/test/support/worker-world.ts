@@ -35,6 +35,8 @@ export class Pump extends DistributedActor.with("instances") {
     return this.#world.onActivate?.(this.#key);
   }
 
+  protected override onWritesUndone(): void {}
+
   onPassivate(): number {
     return this.#instances;
   }
