@@ -40,7 +40,9 @@ describe.each(["--announce", "--no-announce"])("a project made with %s", (kind) 
       onTestFinished(() => void registry.kill());
       const [port] = await once(registry, "message");
       const args = [join(REPOSITORY, "packages/cli/dist/bin.js"), "discover", `my-registry://127.0.0.1:${port}/orders`];
-      expect((await run(application, process.execPath, args)).stdout).toContain("my-registry(orders) lists no instances");
+      expect((await run(application, process.execPath, args)).stdout).toContain(
+        "my-registry(orders) lists no instances",
+      );
     },
   );
 
