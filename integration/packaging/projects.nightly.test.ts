@@ -98,7 +98,9 @@ describe.concurrent("a CommonJS project", () => {
       banner: { js: format === "esm" ? (/--banner:js='(.+)'/.exec(page)?.[1] ?? "") : "" },
     });
     expect(warnings).toEqual([]);
-    expect(Object.keys(metafile.inputs).filter((path) => /@rollcall.+\.cjs$/.test(path))).toEqual([]);
+    // The ES modules are bundled, and not their CommonJS twins. The loader of the parser has no twin.
+    const commonjs = Object.keys(metafile.inputs).filter((path) => /@rollcall.+\.cjs$/.test(path));
+    expect(commonjs).toEqual([expect.stringMatching(/\/parser-\w+\.lazy\.cjs$/)]);
     expect(JSON.parse((await run(folder, process.execPath, [outfile])).stdout)).toEqual(RESULT);
   });
 });
