@@ -15,7 +15,9 @@ it("each test file belongs to exactly one script and one project", () => {
 
 it("npm test runs exactly the tests of packages and adapters that are not long, slow, nightly or checks", () => {
   const files = filesOf(REPOSITORY, "{packages,adapters}/*/test/**/*.test.ts");
-  expect(all.quick.toSorted()).toEqual(files.filter((file) => !/\.(long|slow|nightly|check)\.test\.ts$/.test(file)));
+  expect(all.quick.toSorted()).toEqual(
+    files.filter((file) => !/\.(long(\.mocked)?|slow|nightly|check)\.test\.ts$/.test(file)),
+  );
 });
 
 it("npm test has tests of each package that has any", () => {
