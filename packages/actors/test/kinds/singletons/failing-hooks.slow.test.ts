@@ -43,6 +43,8 @@ class Clerk extends DistributedActor.with("next") {
     await this.#program.onStop?.();
   }
 
+  protected override onWritesUndone(): void {}
+
   next(): string {
     return `${++this.#count} from ${this.#version}`;
   }
