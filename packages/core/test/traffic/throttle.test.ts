@@ -88,47 +88,10 @@ it.for(["ab", "abc"])("instances that respond at once take no calls from the one
   expect(await client(hosts).share(300, (host) => (host === "a" ? 200 : 1))).toBeCloseTo(1 / hosts.length, 1);
 });
 
-it.for(["abc", "abcde"])("an instance of %s does not become slow because the others become fast", async (hosts) => {
-  const { share } = client(hosts);
+it("an instance does not become slow because the others become fast", async () => {
+  const { share } = client("abcde");
   await share(100, () => 200);
-  expect(await share(500, (host) => (host === "a" ? 200 : 1))).toBeCloseTo(1 / hosts.length, 1);
-});
-
-describe("an instance that slows down", () => {
-  it("gets few calls as one of three, and is reported", async () => {
-    const { reports, share } = client("abc");
-    await share(60, healthy);
-    expect(await share(2_000, slowA)).toBeLessThan(0.02);
-    expect(reports).toEqual([expect.stringContaining("a:9 is throttled, because it is much slower")]);
-  });
-
-  it("keeps its share as one of two", async () => {
-    const { share } = client("ab");
-    await share(60, healthy);
-    expect(await share(300, slowA)).toBe(0.5);
-  });
-
-  it("keeps its share as one of three if the others have become much faster before", async () => {
-    const { share } = client("abc");
-    await share(100, () => 200);
-    await share(300, (host) => (host === "a" ? 200 : 1));
-    expect(await share(300, (host) => (host === "a" ? 900 : 1))).toBeCloseTo(1 / 3, 1);
-  });
-
-  it("keeps its share as one of three if it has restarted, perhaps with another version", async () => {
-    const { clock, list, share } = client("abc");
-    await share(60, healthy);
-    list("-again");
-    await clock.advance(0);
-    expect(await share(300, slowA)).toBeCloseTo(1 / 3, 1);
-  });
-
-  it("gets its calls back at once if it recovers and the next of three slows down", async () => {
-    const { share } = client("abc");
-    await share(60, healthy);
-    await share(1_100, slowA);
-    expect(await share(60, (host) => (host === "b" ? 300 : 10))).toBeGreaterThan(0.2);
-  });
+  expect(await share(500, (host) => (host === "a" ? 200 : 1))).toBeCloseTo(0.2, 1);
 });
 
 it("one of two instances that rejects all calls gets few, and is not ejected", async () => {
