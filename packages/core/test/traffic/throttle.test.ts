@@ -42,6 +42,15 @@ const rejectingA: Respond = (host, attempt) => {
   return 10;
 };
 
+/** The instance `a` is slow, and the others together reject one of so many calls. */
+function refusingOneIn(calls: number): Respond {
+  let count = 0;
+  return (host, attempt) => {
+    if (host !== "a" && ++count % calls === 0) attempt.rejected();
+    return slowA(host, attempt);
+  };
+}
+
 describe("a slow instance among five", () => {
   it("gets few calls, is reported once, and shows in explain", async () => {
     const { reports, share, status } = client("abcde");
@@ -70,6 +79,23 @@ describe("a slow instance among five", () => {
     expect(await client("abcde", { a: "0.5" }).share(900, slowA)).toBeCloseTo(1 / 9, 2);
   });
 
+  it("gets its share for a minute when the others begin to refuse the calls that they get in its place", async () => {
+    const { clock, share } = client("abcde");
+    await share(500, healthy);
+    expect(await share(500, slowA)).toBeLessThan(0.02);
+    await share(60, refusingOneIn(3));
+    expect(await share(200, slowA)).toBeCloseTo(0.2, 1);
+    await clock.advance(60_000);
+    expect(await share(1_000, slowA)).toBeLessThan(0.02);
+  });
+
+  it("stays throttled if the others reject as many calls as before", async () => {
+    const { share } = client("abcde");
+    const refusing = refusingOneIn(3);
+    await share(500, (_, attempt) => refusing("b", attempt));
+    expect(await share(2_000, refusing)).toBeLessThan(0.02);
+  });
+
   it("is not throttled by calls with a key", async () => {
     const { share } = client("abcde");
     await share(200, slowA, (call) => call);
@@ -86,6 +112,12 @@ it("a single slow call is not reported", async () => {
 
 it.for(["ab", "abc"])("instances that respond at once take no calls from the one other of %s", async (hosts) => {
   expect(await client(hosts).share(300, (host) => (host === "a" ? 200 : 1))).toBeCloseTo(1 / hosts.length, 1);
+});
+
+it("the one of three instances that begins to do real work keeps its share", async () => {
+  const { share } = client("abc");
+  await share(300, () => 1);
+  expect(await share(300, (host) => (host === "a" ? 200 : 1))).toBeCloseTo(1 / 3, 1);
 });
 
 it("an instance does not become slow because the others become fast", async () => {
