@@ -1,13 +1,11 @@
 import { randomUUID } from "node:crypto";
 import { type Announcer, type DefinedDiscovery, defineDiscovery, sleep } from "@rollcall/core";
 import { type AddressRecords, registrationByAddress } from "@rollcall/core/adapter";
-import { sessionsOf } from "./connections/borrowed.js";
 import type { Connections } from "./connections/connections.js";
-import { sessionsTo } from "./connections/pool.js";
+import { connectionsFor } from "./connections/of-discovery.js";
 import { endSessions } from "./connections/sessions.js";
 import { toPostgresError } from "./failures.js";
 import { lookupRows } from "./lookup-rows.js";
-import { notifications } from "./notifications.js";
 import { checkOptions, type PostgresDiscoveryOptions } from "./options.js";
 import { postgresRegistration } from "./registration.js";
 import { isServerFull } from "./server/capacity.js";
@@ -35,9 +33,7 @@ export function discoveryOn(
   const { clock, random, connectTimeoutMs, destination } = checked;
   const { sql: table } = checked.table;
   const renewMs = ttlMs / 3;
-  const backoffs = shared?.backoffs ?? new Map();
-  const sessions = client ? sessionsOf(client, checked) : sessionsTo(checked, "discovery", 2, shared, backoffs);
-  const listening = client ? sessions : sessionsTo(checked, "discovery", Infinity, undefined, backoffs);
+  const { listener, sessions, share } = connectionsFor(options, checked, shared);
   const run = statementsOn(sessions, { ...checked, ...ofBackend });
   const recordsOf = (suffix: string): AddressRecords => {
     const on = suffix ? statementsOn(sessions, { ...checked, ...ofBackend, service: service + suffix }) : run;
@@ -57,21 +53,22 @@ export function discoveryOn(
     timeoutMs: Math.max(timeoutMs, connectTimeoutMs * (destination?.hosts.length ?? 1)) + timeoutMs / 2,
     addressHints: () => ({ registryHosts: hosts() }),
     describeQuery: () => describeQuery(checked),
-    lookup: recordsOf("").lookup,
-    lookupRecords: ({ signal }, keys) => lookupRows(run, table, signal, keys),
+    lookup: (request) => share.lookUp(() => recordsOf("").lookup(request)),
+    lookupRecords: ({ signal }, keys) => share.lookUp(() => lookupRows(run, table, signal, keys)),
     async *changes({ signal }) {
       try {
-        yield* notifications(listening, checked, { channel, service }, signal);
+        yield* listener().notifications(service, signal);
       } catch (error) {
-        if (!isServerFull(error)) throw toPostgresError(error, checked);
+        if (!isServerFull(error)) throw share.named(toPostgresError(error, checked));
       }
       // Poll instead. A pooler, a standby, and a server without a spare connection send no notifications.
       for (; !signal.aborted; await sleep(clock, renewMs, signal)) yield;
     },
-    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
-    async dispose() {
-      await Promise.all([...new Set([sessions, listening])].map(endSessions));
+    registration(self) {
+      share.separate();
+      return registrationByAddress(self, randomUUID(), recordsOf);
     },
+    dispose: () => endSessions(sessions),
   });
 }
 

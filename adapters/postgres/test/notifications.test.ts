@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import { systemClock } from "@rollcall/core";
 import { expect, it } from "vitest";
 import type { Session, Sessions } from "../src/connections/sessions.js";
-import { notifications } from "../src/notifications.js";
+import { Listener } from "../src/notifications.js";
 
 /** A session whose server process has the id 1. */
 function start(processID: number) {
@@ -16,9 +16,9 @@ function start(processID: number) {
   const sessions: Sessions = { uses: [], connect: async () => lent, end: async () => {} };
   const timing = { clock: systemClock, timeoutMs: 10_000 };
   const abort = new AbortController();
-  const subject = { channel: 'the "table"', service: "orders" };
-  const items = notifications(sessions, timing, subject, abort.signal)[Symbol.asyncIterator]();
-  return { statements, session, abort, items };
+  const listener = new Listener(sessions, timing, 'the "table"');
+  const items = listener.notifications("orders", abort.signal)[Symbol.asyncIterator]();
+  return { statements, session, abort, items, listener };
 }
 
 it("notifications end without LISTEN if a pooler is in between", async () => {

@@ -52,7 +52,9 @@ export class Connections {
   readonly open: ReturnType<typeof failover>;
   readonly #spare: number;
   readonly #idleMs: number;
-  #limits = { direct: Infinity, pooled: Infinity };
+  #limits: { readonly direct: number; readonly pooled: number };
+  /** So many connections are left to other lanes. */
+  #reserve = 0;
   readonly #all = new Set<Pipeline>();
   /** The idle connections, each with the time of its last use. */
   readonly #idle = new Map<Pipeline, number>();
@@ -68,8 +70,10 @@ export class Connections {
   /**
    * @param spare how many logins go on without a request, and how many after their timeout
    * @param ttlMs of the lease or registration that is renewed on these connections
+   * @param limit the most connections without a pooler, if they have only one lane
    */
-  constructor(spare = FEW, ttlMs?: number) {
+  constructor(spare = FEW, ttlMs?: number, limit = Infinity) {
+    this.#limits = { direct: limit, pooled: Infinity };
     this.#idleMs = idleTimeout(IDLE_MS, ttlMs);
     this.#spare = spare;
     this.open = failover(new Attempts(spare, (connection, now) => this.#add(connection, now)));
@@ -86,6 +90,7 @@ export class Connections {
       const message = `${name}: connection_limit is raised to ${limit}, so that renewals do not wait for other requests. Set it to ${limit} or more.`;
       emitWarning(message, { code: "ROLLCALL_POSTGRES_LIMIT" });
     }
+    this.#reserve = 1;
     this.#limits = { direct: (limit ?? DEFAULT_LIMIT) - elsewhere, pooled: (limit ?? Infinity) - elsewhere };
   }
 
@@ -195,7 +200,7 @@ export class Connections {
   }
 
   #hasRoom(lane: Lane): boolean {
-    return [...this.#all].filter((each) => each.lane === lane).length < this.#limit - 1;
+    return [...this.#all].filter((each) => each.lane === lane).length < this.#limit - this.#reserve;
   }
 
   /** The requests that wait, with those for records last. */

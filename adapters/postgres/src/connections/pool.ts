@@ -2,8 +2,17 @@ import type { Server } from "../server/server.js";
 import type { Destination } from "../url/destination.js";
 import { Cancellations } from "./cancellations.js";
 import { Connections } from "./connections.js";
+import type { Dialer } from "./login.js";
 import type { Lane, Pipeline } from "./pipeline.js";
 import { limited, type Session, type Sessions } from "./sessions.js";
+
+/** For connections that are not `shared`. */
+interface OwnOptions {
+  /** Gives the pauses after a refused password, if other connections have the same login. */
+  readonly backoffs?: () => Dialer["backoffs"];
+  /** The most connections, without a pooler. At this limit, requests to a distant server share them. Default: none. */
+  readonly limit?: number;
+}
 
 /**
  * Connects to the server of the option `url` when it is needed, for up to `max` requests at a time. The pool of `pg` can
@@ -16,14 +25,14 @@ export function sessionsTo(
   lane: Lane,
   max: number,
   shared?: Connections,
-  backoffs = shared?.backoffs ?? new Map(),
+  { backoffs, limit }: OwnOptions = {},
 ): Sessions {
   const { clock, connectTimeoutMs } = server;
   const destination = server.destination as Destination;
   // The library has many files, so it is loaded before the first request.
   const library = import("pg");
   library.catch(() => {});
-  const connections = shared ?? new Connections(1, server.ttlMs);
+  const connections = shared ?? new Connections(1, server.ttlMs, limit);
   const { open, sockets } = connections;
   const cancellations = new Cancellations(server);
   const waiting = new Set<() => void>();
@@ -45,8 +54,10 @@ export function sessionsTo(
     waiting.delete(next);
     next();
   };
-  const logIn = async (signal: AbortSignal) =>
-    open({ server, destination, sockets, backoffs, Client: (await library).Client }, signal);
+  const logIn = async (signal: AbortSignal) => {
+    const { Client } = await library;
+    return open({ server, destination, sockets, backoffs: backoffs?.() ?? connections.backoffs, Client }, signal);
+  };
   const leave = (pipeline: Pipeline) => {
     const { connection, isBroken, running } = pipeline;
     // A request to cancel could hit the statement of another user.

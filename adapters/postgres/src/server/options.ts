@@ -38,8 +38,8 @@ export interface PostgresServerOptions extends AdapterOptions {
    */
   readonly tls?: PostgresTls;
   /**
-   * Your own `Pool` or connected `Client` of the package `pg`, which the adapter uses instead of new connections. A
-   * subscription occupies one connection of a pool. The adapter leaves the pool or client open. Do not combine it with
+   * Your own `Pool` or connected `Client` of the package `pg`, which the adapter uses instead of new connections. All
+   * subscriptions together occupy one connection of a pool. The adapter leaves the pool or client open. Do not combine it with
    * `url`, `password` or `tls`. Default: none.
    */
   readonly pool?: PostgresClient;
