@@ -1,5 +1,4 @@
 import { type EventEmitter, once, setMaxListeners } from "node:events";
-import { sleep, systemClock } from "@rollcall/core";
 
 /**
  * A client of the package `redis` (node-redis, from 4 on) or `ioredis` (from 5 on): for one server, Sentinel or
@@ -17,7 +16,7 @@ export type Command = "DEL" | "MGET" | "PEXPIRE" | "PSETEX" | "PUBLISH" | "SADD"
 export type Argument = string | number | readonly string[];
 
 /** Calls a method, if the client has it. */
-async function call(client: RedisClient, name: string, ...values: unknown[]): Promise<unknown> {
+export async function call(client: RedisClient, name: string, ...values: unknown[]): Promise<unknown> {
   return Reflect.get(client, name)?.call(client, ...values);
 }
 
@@ -74,67 +73,6 @@ export async function firstConnection(client: RedisClient, signal: AbortSignal):
 /** Calls `listener` for each event with this name. */
 export function on(client: RedisClient, event: string, listener: (...values: unknown[]) => void): void {
   void call(client, "on", event, listener);
-}
-
-/** Some clients of node-redis stay connected if they are closed while they connect, so that has this long to end. */
-const OPENING_MS = 500;
-
-/**
- * Connects a new client and subscribes it. Returns a function that closes it.
- *
- * @param onMessage is also called when it has subscribed, without a message
- */
-export function subscribe(
-  own: OwnClient,
-  channel: string,
-  onMessage: (message?: string) => void,
-  onError: (error: unknown) => void,
-): () => Promise<void> {
-  const { client, sockets } = own;
-  let isClosed = false;
-  const receive = (message: unknown) => onMessage(typeof message === "string" ? message : undefined);
-  // While node-redis looks for a seed node or a Sentinel, it emits the error of each, and tries the next.
-  let skipped = "getSentinelNode" in client || "getSlotMaster" in client ? new Set<string>() : undefined;
-  on(client, "error", (error) => {
-    if (skipped && error instanceof Error) skipped.add(error.message);
-    else if (!skipped && !isOfOneSentinel(own, error)) onError(error);
-  });
-  on(client, "message", (_, message) => receive(message));
-  const open = async () => {
-    // ioredis has a status, and connects by itself.
-    if (!("status" in client)) await (own.connect?.() ?? call(client, "connect"));
-    skipped = undefined;
-    if (isClosed) return disconnect(own);
-    // node-redis calls the function with each message. ioredis calls it when it has subscribed, and emits messages.
-    await call(client, "subscribe", channel, receive);
-    if (Object(client).options?.autoResubscribe === false)
-      on(client, "ready", () => void call(client, "subscribe", channel).then(() => onMessage(), onError));
-    onMessage();
-  };
-  let isOpening = true;
-  const opening = open()
-    .catch((error) => onError(skipped?.size ? new Error([...skipped].join("; ")) : error))
-    .finally(() => {
-      isOpening = false;
-    });
-  return async () => {
-    isClosed = true;
-    if (isOpening && !sockets && !("status" in client)) {
-      own.lingering = opening;
-      await Promise.race([opening, sleep(systemClock, OPENING_MS)]);
-    }
-    await disconnect(own);
-  };
-}
-
-/**
- * Whether node-redis has met a bad Sentinel in a later scan, which does not affect the subscription. It emits the error of
- * that connection as a string, and then the error that it has traced.
- */
-function isOfOneSentinel({ client, sentinelErrors }: OwnClient, error: unknown): boolean {
-  if (!("getSentinelNode" in client)) return false;
-  if (typeof error === "string") return true;
-  return [...(sentinelErrors?.values() ?? [])].some((traced) => traced.endsWith(Object(error).message));
 }
 
 /** Closes the connection at once. Harmless if there is none. */

@@ -8,7 +8,7 @@ import {
   systemRandom,
 } from "@rollcall/core";
 import { type AddressRecords, hintChannel, registrationByAddress } from "@rollcall/core/adapter";
-import { type Argument, type Command, hostsOf, subscribe } from "./client.js";
+import { type Argument, type Command, hostsOf } from "./client.js";
 import { locationOf } from "./client-location.js";
 import { connectionOf, connectionTo } from "./connection.js";
 import { toRedisError } from "./failures.js";
@@ -29,19 +29,20 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
   /** Clients do not apply their `keyPrefix` to it. */
   const channelName = `{${prefix}:${service}}`;
   const key = `${checked.keyPrefix ?? ""}${channelName}`;
-  const connection = client ? connectionOf(client, timeoutMs, clock) : connectionTo(checked, clock);
+  const connection = client ? connectionOf(client, checked, clock) : connectionTo(checked, clock);
+  const { share } = connection;
   const hasSentinel = usesSentinel(client);
   const grace = hasSentinel ? new FailoverGrace(client, clock, ttlMs) : undefined;
   const sentinelErrors = client && watchSentinels(client);
   const asked = { name, key, hasSentinel, sentinelErrors, server: client ? "the option client" : formatEndpoint(url) };
   const fail = (error: unknown): never => {
     grace?.failed();
-    throw toRedisError(error, asked);
+    throw share.named(toRedisError(error, asked));
   };
   const send = (command: Command, ...values: Argument[]) => connection.send(command, ...values).catch(fail);
 
   const records = recordsOn(send, key, channelName, ttlMs, grace);
-  const lookup = async () => (await records.lookup()).values();
+  const lookup = async () => (await share.lookUp(records.lookup)).values();
   const recordsOf = (suffix: string): AddressRecords => {
     const { lookup, registration } = recordsOn(send, key + suffix, channelName + suffix, ttlMs);
     return { lookup: async () => (await lookup()).values(), registration };
@@ -55,7 +56,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     clock,
     random,
     lookup,
-    lookupRecords: (_, addresses) => records.lookup(addresses),
+    lookupRecords: (_, addresses) => share.lookUp(() => records.lookup(addresses)),
     // A failover that lets records expire takes two thirds of their lifetime or more. A poll has to notice it.
     pollMs: hasSentinel ? ttlMs / 3 : ttlMs,
     timeoutMs: allStepsMs,
@@ -68,12 +69,10 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     },
     onIdle: () => connection.rest?.(),
     changes({ signal }) {
-      const lost = (error: unknown) => hints.fail(toRedisError(error, asked));
-      const subscribed: Promise<() => Promise<void>> = connection
-        .subscriber()
-        .then((own) => subscribe(own, channelName, hints.push, lost));
-      const hints = hintChannel(signal, () => void subscribed.then((close) => close(), lost));
-      subscribed.catch(lost);
+      signal.throwIfAborted();
+      const hints = hintChannel(signal, () => unsubscribe());
+      const onError = (error: unknown) => hints.fail(share.named(toRedisError(error, asked)));
+      const unsubscribe = connection.subscribe({ channel: channelName, onMessage: hints.push, onError });
       return hints;
     },
   });
@@ -84,7 +83,10 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     random,
     lookup,
     timeoutMs: 1.5 * timeoutMs,
-    registration: (self) => ({ ...registrationByAddress(self, randomUUID(), recordsOf), timeoutMs: allStepsMs }),
+    registration(self) {
+      share.separate();
+      return { ...registrationByAddress(self, randomUUID(), recordsOf), timeoutMs: allStepsMs };
+    },
     onIdle: () => connection.rest?.(),
     dispose: connection.close,
   });
