@@ -47,7 +47,7 @@ export function mysqlBackend(options: MysqlBackendOptions): Backend {
       const named = { ...checked, node, service: checked.service ?? system };
       const leaseOf = (service: string) => leaseOn(pool, { ...named, service, timeoutMs: leaseMs }, true, ofRecord);
       return {
-        discovery: discoveryOn(pool, named, true),
+        discovery: discoveryOn(pool, named),
         lease: leaseOf(named.service),
         store: storeOn(pool, named, { isShared: true }),
         sharedStore: { service: named.service, separatedBy: "another database or tablePrefix", leaseOf },

@@ -11,15 +11,17 @@ import {
 } from "@rollcall/core";
 import {
   type AddressRecords,
+  type ConnectionShare,
   millisecondsRule,
   type OptionRules,
   readOptions,
   registrationByAddress,
   removed,
+  SharedConnections,
 } from "@rollcall/core/adapter";
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pool.js";
-import { requestsOn } from "./server/requests.js";
+import { type Run, requestsOn } from "./server/requests.js";
 import { IS_PRIMARY, type Row, type Value } from "./server/session.js";
 import { instanceTables } from "./server/tables.js";
 
@@ -56,6 +58,12 @@ const RULES: OptionRules<MysqlDiscoveryOptions> = {
   timeoutMs: millisecondsRule(1),
 };
 
+/** A connection runs one lookup at a time, so a distant server needs several for the polls of many services. */
+const SHARED_CONNECTIONS = 4;
+
+/** A request on a connection that has turned out to be closed is repeated by {@link requestsOn}. */
+const sharing = new SharedConnections<Pool>({ close: (pool) => pool.close() });
+
 /**
  * Finds and announces instances of a service in a table of MySQL or MariaDB.
  *
@@ -63,21 +71,34 @@ const RULES: OptionRules<MysqlDiscoveryOptions> = {
  */
 export function mysqlDiscovery(options: MysqlDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = readOptions("mysqlDiscovery", options, RULES, MYSQL_DEFAULTS);
-  return discoveryOn(poolsFor("mysqlDiscovery", checked)(), checked);
+  const { clock, password, pool, service, tablePrefix, timeoutMs, tls, url } = checked;
+  const createPool = poolsFor("mysqlDiscovery", checked);
+  const own = createPool();
+  const share = sharing.shareFor({
+    name: `mysql(${service})`,
+    key: [url, password, tls, tablePrefix, timeoutMs, clock],
+    own,
+    create: () => createPool(SHARED_CONNECTIONS),
+  });
+  // The pool of the application is shared already, and gets each connection back at once.
+  if (pool) share.separate();
+  return discoveryOn(own, checked, share);
 }
 
-/** Disposing the discovery closes the pool, unless it is shared. */
+/** @param share missing for the pool of a backend, which closes that pool itself */
 export function discoveryOn(
   pool: Pool,
   options: MysqlDiscoveryOptions,
-  isShared = false,
+  share?: ConnectionShare<Pool>,
 ): DefinedDiscovery & Announcer {
   const checked = { ...MYSQL_DEFAULTS, ...options };
   const { clock = systemClock, pollMs, random = systemRandom, service, timeoutMs, ttlMs } = checked;
   const name = `mysql(${service})`;
   const tables = instanceTables(checked.tablePrefix);
   const [table] = tables.names;
-  const run = requestsOn(pool, { ...checked, name, tables, connections: 2, isUrgent: true });
+  const runs = new Map<Pool, Run>();
+  const runOn = (used: Pool) => requestsOn(used, { ...checked, name, tables, connections: 2, isUrgent: true });
+  const run: Run = (...request) => runs.getOrInsertComputed(share?.current() ?? pool, runOn)(...request);
   const recordsOf = (suffix: string) => rowsOf(run, String(table), service + suffix, ttlMs);
 
   return defineDiscovery({
@@ -96,13 +117,16 @@ export function discoveryOn(
       return `MySQL at ${address} for the service ${service}, in ${place}`;
     },
     lookup: recordsOf("").lookup,
-    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
-    dispose: async () => (isShared ? undefined : pool.close()),
+    registration(self) {
+      share?.separate();
+      return registrationByAddress(self, randomUUID(), recordsOf);
+    },
+    dispose: () => share?.close(),
   });
 }
 
 /** The rows of one service. */
-function rowsOf(run: ReturnType<typeof requestsOn>, table: string, service: string, ttlMs: number): AddressRecords {
+function rowsOf(run: Run, table: string, service: string, ttlMs: number): AddressRecords {
   const change = (signal: AbortSignal, sql: string, ...values: Value[]) =>
     run(signal, async (session) => {
       await session.requirePrimary();
