@@ -1,7 +1,14 @@
 import { randomUUID } from "node:crypto";
 import { type Announcer, type DefinedDiscovery, defineDiscovery, type ServiceInstance } from "@rollcall/core";
 import type { OptionRules } from "@rollcall/core/adapter";
-import { type AddressRecords, millisecondsRule, registrationByAddress, removed } from "@rollcall/core/adapter";
+import {
+  type AddressRecords,
+  type ConnectionShare,
+  millisecondsRule,
+  registrationByAddress,
+  removed,
+  SharedConnections,
+} from "@rollcall/core/adapter";
 import { Collection, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
 import {
@@ -48,6 +55,15 @@ const KEPT_MS = 1000 * EXPIRY.expireAfterSeconds;
 const TOMBSTONE = { withdrawn: true, expiresAt: { $subtract: ["$$NOW", KEPT_MS - 60_000] } };
 const IS_TOMBSTONE = { withdrawn: true, $expr: { $gt: ["$expiresAt", { $subtract: ["$$NOW", KEPT_MS] }] } };
 
+/** A connection runs one lookup at a time. The driver adds up to two for each server, with which it monitors that server. */
+const SHARED_CONNECTIONS = 3;
+const CLOSED = /^connection \S+ to \S+ closed|ECONNRESET|EPIPE|^Connection pool for \S+ was cleared/;
+
+const sharing = new SharedConnections<Connection>({
+  close: (connection) => connection.close(),
+  wasClosed: (error) => CLOSED.test(Object(Object(error).cause).message),
+});
+
 /**
  * Finds and announces instances of a service in a collection of MongoDB.
  *
@@ -55,12 +71,30 @@ const IS_TOMBSTONE = { withdrawn: true, $expr: { $gt: ["$expiresAt", { $subtract
  */
 export function mongodbDiscovery(options: MongodbDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = checkOptions("mongodbDiscovery", options, RULES, MONGODB_DEFAULTS);
-  return discoveryOn(connectionOf(checked, checked.timeoutMs), checked);
+  const { client, clock, collectionPrefix, database, password, service, timeoutMs, tls, url } = checked;
+  const own = connectionOf(checked, timeoutMs);
+  // The client of the application is shared already.
+  if (client) return discoveryOn(own, checked);
+  const share = sharing.shareFor({
+    name: `mongodb(${service})`,
+    key: [url, password, tls, database, collectionPrefix, timeoutMs, clock],
+    own,
+    create: () => connectionOf({ ...checked, mostConnections: SHARED_CONNECTIONS }, timeoutMs),
+  });
+  const connection: Connection = {
+    ...own,
+    use: async (act) => share.current().use(act),
+    obstacle: () => share.current().obstacle?.(),
+    close: share.close,
+  };
+  return discoveryOn(connection, checked, share);
 }
 
+/** @param share that of `connection`, if other discoveries use its client, too */
 export function discoveryOn(
   connection: Connection,
   options: MongodbDiscoveryOptions & Record<"ttlMs" | "pollMs" | "timeoutMs", number>,
+  share?: ConnectionShare<Connection>,
 ): DefinedDiscovery & Announcer {
   const { clock, collectionPrefix, pollMs, random, service, timeoutMs, ttlMs } = options;
   const name = `mongodb(${service})`;
@@ -74,6 +108,7 @@ export function discoveryOn(
     clock,
   });
   const recordsOf = (suffix: string) => documentsOf(connection, instances, service + suffix, ttlMs);
+  const { lookup } = recordsOf("");
 
   return defineDiscovery({
     name,
@@ -88,8 +123,11 @@ export function discoveryOn(
       const collection = `the collection ${collectionPrefix}_instances of the database ${database}`;
       return `MongoDB at ${servers} for the service ${service}, in ${collection}`;
     },
-    lookup: recordsOf("").lookup,
-    registration: (self) => registrationByAddress(self, randomUUID(), recordsOf),
+    lookup: (request) => share?.lookUp(() => lookup(request)) ?? lookup(request),
+    registration(self) {
+      share?.separate();
+      return registrationByAddress(self, randomUUID(), recordsOf);
+    },
     dispose: () => connection.close(),
   });
 }
