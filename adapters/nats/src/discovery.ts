@@ -7,19 +7,24 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
+import { SharedConnections } from "@rollcall/core/adapter";
 import { browse, type LastSession } from "./browse/browse.js";
 import type { OpenBus } from "./bus/bus.js";
 import { OpenBuses } from "./bus/open-buses.js";
 import { natsRegistration } from "./registration.js";
+import { dialer } from "./setup/dialer.js";
 import { busOpener } from "./setup/open-bus.js";
 import { checkOptions, type NatsDiscoveryOptions } from "./setup/options.js";
 import { allStepsMs, type Setup } from "./setup/setup.js";
+import { SharedClients } from "./setup/shared-clients.js";
 import { subjectsOf } from "./wire/messages.js";
+
+const sharing = new SharedConnections<SharedClients>();
 
 /**
  * Finds and announces instances of a service among the clients of the same NATS servers.
  *
- * Each subscription, lookup and announcement has its own connection, unless `client` is given. A subscription fails
+ * The lookups and subscriptions of a process share a connection, and each announcement has its own. A subscription fails
  * with `UNAVAILABLE` or `TIMED_OUT` if its connection is lost or the server stops answering, with `UNAUTHENTICATED`
  * or `FORBIDDEN` if the server rejects it, and with `MISCONFIGURED` if TLS is not possible. An announcement
  * reconnects by itself, and reports the reason.
@@ -36,7 +41,9 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
   const { clock = systemClock, random = systemRandom } = checked;
   const name = `nats(${checked.service})`;
   const subjects = subjectsOf(checked.prefix, checked.service);
-  const buses = new OpenBuses(name, open ?? busOpener(name, subjects.all, random, checked));
+  const key = [checked.servers, checked.auth, checked.tls, checked.timeoutMs];
+  const share = sharing.shareFor({ name, key, create: () => new SharedClients(dialer(random, checked)) });
+  const buses = new OpenBuses(name, open ?? busOpener(name, subjects.all, checked, share));
   const setup: Setup = { ...checked, name, subjects, clock, random, open: buses.open, ownLeases: new Set() };
   const lastSession: LastSession = { leases: [] };
   // A lookup has no later listing to complete it, so it collects answers for the whole time. It ends before a
@@ -66,7 +73,7 @@ export function createDiscovery(options: NatsDiscoveryOptions, open?: OpenBus): 
     random,
     lookup,
     registration: (self) => natsRegistration(self, setup),
-    dispose: () => buses.close(),
+    dispose: () => Promise.all([buses.close(), share.close()]),
   });
   return {
     ...finder,

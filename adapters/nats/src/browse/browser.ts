@@ -61,7 +61,7 @@ export class Browser {
     try {
       const events = { lost: onFailure, denied: onFailure };
       const wanted = AbortSignal.any([signal, this.#stopped.signal]);
-      const bus = await openWorkingBus(this.#setup, wanted, events, (bus) => this.#query(bus));
+      const bus = await openWorkingBus(this.#setup, wanted, events, (bus) => this.#query(bus), true);
       this.#collector?.begin();
       this.#checkRoutes(bus);
       this.#checkLater();

@@ -38,7 +38,7 @@ export async function checkRoute({ setup, home, server, listen }: RouteCheck, si
     const close = () => void bus?.close();
     signal.addEventListener("abort", close);
     try {
-      bus = await open(signal, { lost() {}, denied() {} }, server);
+      bus = await open(signal, { lost() {}, denied() {} }, { only: server, mayShare: true });
       while (!signal.aborted && (await isRouted(bus)));
       listen(bus);
       while (!signal.aborted && !(await isRouted(bus)));

@@ -64,6 +64,8 @@ export interface BusEvents {
 export interface Bus {
   /** The address that was dialled. */
   readonly server?: string | undefined;
+  /** Set if other sessions use the connection, too. Later sessions then get a new one. */
+  readonly retire?: (() => void) | undefined;
   /** Calls back for each message until the connection ends. */
   subscribe(subject: string, receive: (message: BusMessage) => void): void;
   /** Has no effect after the connection has ended. */
@@ -77,18 +79,17 @@ export interface Bus {
   close(): Promise<void>;
 }
 
-/**
- * Rejects with a `DiscoveryError`, or with the signal's reason. It leaves no connection open then.
- *
- * @param only the server to connect to. Default: the first that accepts the connection
- * @param failed the errors of servers that are not asked again. Further errors are added
- */
-export type OpenBus = (
-  signal: AbortSignal,
-  events: BusEvents,
-  only?: string,
-  failed?: Map<string, DiscoveryError>,
-) => Promise<Bus>;
+export interface OpenOptions {
+  /** The server to connect to. Default: the first that accepts the connection. */
+  readonly only?: string;
+  /** The errors of servers that are not asked again. Further errors are added. */
+  readonly failed?: Map<string, DiscoveryError>;
+  /** Whether other sessions may use the same connection. Default: false. */
+  readonly mayShare?: boolean;
+}
+
+/** Rejects with a `DiscoveryError`, or with the signal's reason. It leaves no connection open then. */
+export type OpenBus = (signal: AbortSignal, events: BusEvents, options?: OpenOptions) => Promise<Bus>;
 
 /** A round trip with a time-out. @throws DiscoveryError `TIMED_OUT`, or the error of the lost connection */
 export function answered(bus: Bus, { name, clock, timeoutMs }: AnswerOptions): Promise<void> {
@@ -98,6 +99,7 @@ export function answered(bus: Bus, { name, clock, timeoutMs }: AnswerOptions): P
       const message =
         `${name}: ${server} did not respond within ${timeoutMs} ms. Check whether it is overloaded or ` +
         "unreachable, or raise timeoutMs.";
+      bus.retire?.();
       reject(new DiscoveryError("TIMED_OUT", message, { adapter: name }));
     });
     bus

@@ -1,4 +1,5 @@
 import type { DiscoveryError } from "@rollcall/core";
+import { isOfService } from "../wire/messages.js";
 import type { Bus, BusEvents, BusMessage, NatsClient } from "./bus.js";
 import { deniedError, type ErrorContext, isPermissionViolation, lostError, refusedError } from "./failures.js";
 import { isLegacyRefusal, legacyErrorOf } from "./legacy-errors.js";
@@ -6,10 +7,12 @@ import { onClosed } from "./on-closed.js";
 
 export interface ClientBusOptions {
   readonly client: NatsClient;
-  /** Whether the client was opened for this bus, which then closes it. */
+  /** Whether the adapter has opened the client, so that this bus closes it. */
   readonly own: boolean;
   /** Closes an own client. Default: its `close`. */
   readonly close?: () => Promise<void>;
+  /** Set if other buses use an own client, too. */
+  readonly retire?: Bus["retire"];
   readonly context: ErrorContext;
   /** Wildcard subject of the discovery. Errors about other subjects are ignored. */
   readonly all: string;
@@ -18,6 +21,7 @@ export interface ClientBusOptions {
 /** A bus on a connection of the NATS client. It ends with the first disconnect, even if the client reconnects. */
 export class ClientBus implements Bus {
   readonly server: string;
+  readonly retire: Bus["retire"];
   readonly #options: ClientBusOptions;
   readonly #events: BusEvents;
   readonly #subscriptions: { unsubscribe(): void }[] = [];
@@ -30,6 +34,7 @@ export class ClientBus implements Bus {
 
   constructor(options: ClientBusOptions, events: BusEvents) {
     this.server = options.context.server;
+    this.retire = options.retire;
     this.#options = options;
     this.#events = events;
     this.#statuses = options.client.status();
@@ -103,14 +108,14 @@ export class ClientBus implements Bus {
   #refused(error: Error): void {
     const { own, all, context } = this.#options;
     if (isPermissionViolation(error)) {
-      if (error.subject.startsWith(all.slice(0, -1))) this.#events.denied(deniedError(error, all, context));
+      if (isOfService(error.subject, all)) this.#events.denied(deniedError(error, all, context));
       return;
     }
     this.#serverError = error;
     // Such as "maximum subscriptions exceeded": the connection continues without that subscription. On a shared
     // client the error may concern another part of the program, unless a request of this bus is pending.
     const isRefusal = isLegacyRefusal(error) || /exceeded|invalid/i.test(error.message);
-    if (isRefusal && (own || this.#waiting.size > 0)) {
+    if (isRefusal && ((own && !this.retire) || this.#waiting.size > 0)) {
       this.#events.denied(refusedError(error, context));
     }
   }

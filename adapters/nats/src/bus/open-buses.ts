@@ -40,6 +40,7 @@ export class OpenBuses {
   #keep(bus: Bus): Bus {
     const kept: Bus = {
       server: bus.server,
+      retire: bus.retire,
       subscribe: (...values) => bus.subscribe(...values),
       publish: (...values) => bus.publish(...values),
       roundTrip: () => bus.roundTrip(),

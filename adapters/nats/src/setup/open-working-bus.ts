@@ -9,15 +9,18 @@ import type { Setup } from "./setup.js";
  *
  * @param events are called only after `begin` has succeeded
  * @param begin sends the first requests. Then it calls `check`, which throws if the server has denied one
+ * @param mayShare whether to try a shared connection first. If `begin` fails there, the bus gets a connection of its own,
+ *   because the shared one may be dead, or at the server's limit of subscriptions
  */
 export async function openWorkingBus(
   { name, client, open }: Setup,
   signal: AbortSignal,
   events: BusEvents,
   begin: (bus: Bus, check: () => void) => Promise<void>,
+  mayShare = false,
 ): Promise<Bus> {
   const failed = new Map<string, DiscoveryError>();
-  for (;;) {
+  for (let isFirst = true; ; isFirst = false) {
     let isWorking = false;
     let problem: DiscoveryError | undefined;
     const on = (event: keyof BusEvents) => (error: DiscoveryError) => {
@@ -27,7 +30,11 @@ export async function openWorkingBus(
     const check = () => {
       if (problem) throw problem;
     };
-    const bus = await open(signal, { lost: on("lost"), denied: on("denied") }, undefined, failed);
+    const bus = await open(
+      signal,
+      { lost: on("lost"), denied: on("denied") },
+      { failed, mayShare: mayShare && isFirst },
+    );
     try {
       await begin(bus, check);
       check();
@@ -37,7 +44,7 @@ export async function openWorkingBus(
       const error = problem ?? toDiscoveryError(thrown, name);
       await bus.close();
       if (client || signal.aborted || bus.server === undefined) throw error;
-      failed.set(bus.server, error);
+      if (!bus.retire) failed.set(bus.server, error);
     }
   }
 }

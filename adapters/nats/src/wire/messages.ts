@@ -108,6 +108,12 @@ export function subjectsOf(prefix: string, service: string): Subjects {
   });
 }
 
+/** The wildcard `all` of the service `orders` also matches the subjects of `orders.eu`, which this leaves out. */
+export function isOfService(subject: string, all: string): boolean {
+  const base = all.slice(0, -1);
+  return subject.startsWith(base) && /^(alive|bye|who|here\.[^.]+)$/.test(subject.slice(base.length));
+}
+
 /** Whether a text can be part of a subject: words separated by dots, without NATS wildcards. */
 export function isSubjectPart(text: unknown): text is string {
   return typeof text === "string" && text.length <= 200 && /^[\w-]+(\.[\w-]+)*$/.test(text);
