@@ -8,15 +8,18 @@ import {
   type Timer,
 } from "@rollcall/core";
 import { RecentRemovals, removed, scheduleTimeout, untraced } from "@rollcall/core/adapter";
-import type { EtcdApi } from "./api/etcd-api.js";
+import type { EtcdApi, Watch } from "./api/etcd-api.js";
 import { type KeyValue, prefixEnd, type RangeAnswer, type Summary, type WatchAnswer } from "./api/messages.js";
-import { connectToEtcd } from "./connect.js";
 import { GrpcError, STATUS } from "./grpc/grpc-error.js";
 import type { CheckedOptions } from "./options.js";
+import type { Reader } from "./read-connection.js";
 import { entriesOfKey, WITHDRAWN } from "./records.js";
 
 /** A watch may have a backlog of events. It has this many request time-outs to deliver a missing change. */
 const WATCH_TIMEOUTS = 5;
+
+/** Sends the first request of a lookup or a session. */
+export type Read = (signal: AbortSignal, ask: (etcd: EtcdApi) => Promise<RangeAnswer>) => Promise<Reader<RangeAnswer>>;
 
 interface Entry {
   readonly instances: readonly InstanceLike[];
@@ -42,31 +45,33 @@ function latestFirst(entries: readonly Entry[]): InstanceLike[] {
 
 /** The current listing. */
 export async function lookUp(
-  name: string,
+  read: Read,
   options: CheckedOptions,
   signal: AbortSignal,
   mayBeStale = false,
 ): Promise<InstanceLike[]> {
-  const ask = (etcd: EtcdApi) => etcd.range(options.folder, mayBeStale);
-  const { etcd, first } = await connectToEtcd({ name, options, permission: "read", signal, ask });
-  etcd.close();
+  const { first, release } = await read(signal, (etcd) => etcd.range(options.folder, mayBeStale));
+  release();
   return latestFirst(first.pairs.map((pair) => readEntry(pair, options)));
 }
 
 /** One session: the listing, and again after each change, until a failure or until the signal aborts. */
 export function browse(
-  name: string,
+  read: Read,
   options: CheckedOptions,
   { signal }: SessionRequest,
 ): AsyncIterable<Iterable<InstanceLike>> {
   const channel = listingChannel(signal);
-  const ask = (etcd: EtcdApi) => etcd.range(options.folder);
-  connectToEtcd({ name, options, permission: "read", signal, ask })
-    .then(({ etcd, first, failure }) => {
+  read(signal, (etcd) => etcd.range(options.folder))
+    .then(({ etcd, failure, first, release }) => {
       // A failure ends the session, which aborts the signal.
       const session = new Session(options, etcd, first, channel, (error) => channel.fail(failure(error)));
-      signal.addEventListener("abort", () => session.end(), { once: true });
-      if (signal.aborted) session.end();
+      const end = () => {
+        session.end();
+        release();
+      };
+      signal.addEventListener("abort", end, { once: true });
+      if (signal.aborted) end();
       else session.begin();
     })
     .catch(channel.fail);
@@ -90,6 +95,7 @@ class Session {
   #pause: Timer | undefined;
   /** Timer for a due answer of the watch. */
   #deadline: Timer | undefined;
+  #watch: Watch | undefined;
   #over = false;
 
   constructor(
@@ -115,7 +121,7 @@ class Session {
     const { folder, timeoutMs } = this.#options;
     this.#list();
     // The watch starts at the revision after the read, so that no change is missed.
-    this.#etcd.watch(folder, prefixEnd(folder), this.#revision + 1, {
+    this.#watch = this.#etcd.watch(folder, prefixEnd(folder), this.#revision + 1, {
       answer: (answer) => this.#take(answer),
       end: this.#fail,
     });
@@ -126,7 +132,7 @@ class Session {
 
   end(): void {
     this.#over = true;
-    this.#etcd.close();
+    this.#watch?.close();
     this.#pause?.cancel();
     this.#deadline?.cancel();
   }
@@ -170,7 +176,7 @@ class Session {
       } catch (error) {
         // The server may be slow. Pings detect a dead connection, if there are any.
         const isSlow = this.#etcd.hasPings && error instanceof GrpcError && error.status === STATUS.DEADLINE_EXCEEDED;
-        if (!isSlow) this.#fail(error as Error);
+        if (!isSlow && !this.#over) this.#fail(error as Error);
       }
       if (!this.#over) this.#compareLater();
     };

@@ -19,6 +19,8 @@ export interface Connected<T> {
   readonly first: T;
   /** Describes a later error. */
   readonly failure: (error: unknown) => DiscoveryError;
+  /** The user that has logged in. */
+  readonly username: string | undefined;
 }
 
 export interface ConnectRequest<T> {
@@ -65,7 +67,7 @@ export async function connectToEtcd<T>(request: ConnectRequest<T>): Promise<Conn
       }
       const first = await request.ask(etcd);
       signal?.throwIfAborted();
-      return { etcd, first, failure };
+      return { etcd, first, failure, username: user?.username };
     } catch (error) {
       close();
       throw failure(error);

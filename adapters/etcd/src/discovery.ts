@@ -1,11 +1,15 @@
 import { setMaxListeners } from "node:events";
 import { type Announcer, type DefinedDiscovery, defineDiscovery } from "@rollcall/core";
-import { DISCOVERY_DEFAULTS } from "@rollcall/core/adapter";
+import { DISCOVERY_DEFAULTS, SharedConnections } from "@rollcall/core/adapter";
 import { hostsOf } from "./api/etcd3-members.js";
-import { browse, lookUp } from "./browse.js";
+import { browse, lookUp, type Read } from "./browse.js";
 import { disposedError, longestRequestMs } from "./connect.js";
 import { checkOptions, type EtcdDiscoveryOptions } from "./options.js";
+import { ReadConnection } from "./read-connection.js";
 import { etcdRegistration } from "./registration.js";
+
+/** Each announcement has a connection of its own anyway. */
+const sharing = new SharedConnections<ReadConnection>();
 
 /**
  * Lists the instances of a service in etcd, and announces nodes there.
@@ -14,16 +18,24 @@ import { etcdRegistration } from "./registration.js";
  */
 export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery & Announcer {
   const checked = checkOptions(options);
-  const { service, clock, random } = checked;
+  const { auth, client, clock, keepAliveMs, random, service, srv, srvName, timeoutMs, tls, urls } = checked;
   const name = `etcd(${service})`;
   const life = new AbortController();
   setMaxListeners(0, life.signal);
   const hosts = () => (checked.client ? hostsOf(checked.client) : checked.urls);
+  const key = [urls, srv, srvName, auth, tls, keepAliveMs, timeoutMs, clock];
+  const share = sharing.shareFor({ name, key, create: () => new ReadConnection() });
+  const read: Read = (signal, ask) => {
+    // The client of the application has the connections.
+    const connection = client ? new ReadConnection() : share.shared();
+    return share.lookUp(() => connection.read({ name, options: checked, signal, ask }));
+  };
   return defineDiscovery({
     // A member ends its watches when it has no leader.
     checkMs: Infinity,
     name,
-    timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked)),
+    // A lookup may try a shared connection before it tries each member.
+    timeoutMs: Math.max(DISCOVERY_DEFAULTS.timeoutMs, longestRequestMs(checked) + (client ? 0 : timeoutMs)),
     ...(clock === undefined ? {} : { clock }),
     ...(random === undefined ? {} : { random }),
     addressHints: () => ({ registryHosts: hosts() }),
@@ -34,10 +46,13 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
         srv === undefined ? hosts().join(", ") || "the servers of the option client" : `the servers in ${records}`;
       return `etcd at ${servers} for the keys below ${folder}`;
     },
-    lookup: ({ signal }) => lookUp(name, checked, signal),
-    staleLookup: ({ signal }) => lookUp(name, checked, signal, true),
-    subscribe: (request) => browse(name, checked, request),
+    lookup: ({ signal }) => lookUp(read, checked, signal),
+    staleLookup: ({ signal }) => lookUp(read, checked, signal, true),
+    subscribe: (request) => browse(read, checked, request),
     registration: (self) => etcdRegistration(self, name, checked, life.signal),
-    dispose: async () => life.abort(disposedError(name)),
+    dispose() {
+      life.abort(disposedError(name));
+      return share.close();
+    },
   });
 }
