@@ -7,7 +7,7 @@ import {
   systemClock,
   systemRandom,
 } from "@rollcall/core";
-import { type AddressRecords, hintChannel, registrationByAddress } from "@rollcall/core/adapter";
+import { hintChannel } from "@rollcall/core/adapter";
 import { type Argument, type Command, hostsOf } from "./client.js";
 import { locationOf } from "./client-location.js";
 import { connectionOf, connectionTo } from "./connection.js";
@@ -43,10 +43,6 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
 
   const records = recordsOn(send, key, channelName, ttlMs, grace);
   const lookup = async () => (await share.lookUp(records.lookup)).values();
-  const recordsOf = (suffix: string): AddressRecords => {
-    const { lookup, registration } = recordsOn(send, key + suffix, channelName + suffix, ttlMs);
-    return { lookup: async () => (await lookup()).values(), registration };
-  };
   // Each step has its own timeout, whose error names the cause. This one leaves room for all, also after a redirection.
   const allStepsMs = 2 * AUTH_TIMEOUT_MS + 8 * timeoutMs;
 
@@ -85,7 +81,7 @@ export function redisDiscovery(options: RedisDiscoveryOptions): DefinedDiscovery
     timeoutMs: 1.5 * timeoutMs,
     registration(self) {
       share.separate();
-      return { ...registrationByAddress(self, randomUUID(), recordsOf), timeoutMs: allStepsMs };
+      return { ...records.registration(self, randomUUID()), timeoutMs: allStepsMs };
     },
     onIdle: () => connection.rest?.(),
     dispose: connection.close,
