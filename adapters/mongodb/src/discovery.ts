@@ -175,10 +175,13 @@ function documentsOf(connection: Connection, instances: Collection, service: str
   };
 
   return {
-    lookup: ({ signal }) =>
+    lookup: ({ signal, hosts }) =>
       instances.ask(signal, async (requests) => {
         const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };
-        const stages = [{ $match: { ...ofService, $or: [IS_ALIVE, IS_TOMBSTONE] } }, { $project: fields }];
+        const range = hosts && {
+          _id: { $gt: { service, host: hosts.first }, $lt: { service, host: successorOf(hosts.last) } },
+        };
+        const stages = [{ $match: { ...(range ?? ofService), $or: [IS_ALIVE, IS_TOMBSTONE] } }, { $project: fields }];
         const found = (await requests.aggregate(stages)) as (ServiceInstance & { isAlive: boolean })[];
         return found.map((instance) => (instance.isAlive ? instance : removed(instance)));
       }),

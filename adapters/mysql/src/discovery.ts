@@ -175,12 +175,12 @@ function rowsOf(run: Run, table: string, service: string, ttlMs: number): Addres
   };
 
   return {
-    async lookup({ signal }) {
+    async lookup({ signal, hosts }) {
       const sql = `SELECT host, port, id, metadata FROM ${table}
-        WHERE service = ? AND ${IS_PRIMARY}
+        WHERE service = ? ${hosts ? "AND host BETWEEN ? AND ?" : ""} AND ${IS_PRIMARY}
         AND (${isAlive} OR metadata = '${WITHDRAWN}' AND expires_at > UTC_TIMESTAMP() - INTERVAL 1 HOUR)`;
       const rows = await run(signal, async (session) => {
-        const found = await session.rows(sql, [service]);
+        const found = await session.rows(sql, hosts ? [service, hosts.first, hosts.last] : [service]);
         // On a replica that lags, rows seem to have expired.
         if (found.length === 0) await session.requirePrimary();
         return found;

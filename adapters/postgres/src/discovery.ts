@@ -38,7 +38,7 @@ export function discoveryOn(
   const recordsOf = (suffix: string): AddressRecords => {
     const on = suffix ? statementsOn(sessions, { ...checked, ...ofBackend, service: service + suffix }) : run;
     return {
-      lookup: async ({ signal }) => (await lookupRows(on, table, signal)).values(),
+      lookup: async ({ signal, hosts }) => (await lookupRows(on, table, signal, hosts)).values(),
       registration: (self, writer) => postgresRegistration(self, writer, on, { table, channel, ttlMs }),
     };
   };

@@ -1,5 +1,5 @@
 import type { InstanceLike, ServiceInstance } from "@rollcall/core";
-import { removed } from "@rollcall/core/adapter";
+import { type HostRange, removed } from "@rollcall/core/adapter";
 import { WITHDRAWN } from "./registration.js";
 import type { Run } from "./statements.js";
 
@@ -10,7 +10,7 @@ const IS_LISTED = `service = $1
   AND (expires_at > now() OR metadata = '${WITHDRAWN}' AND expires_at > now() - interval '1 hour')`;
 
 /**
- * Reads the instances and recent withdrawals with these keys, or else all. A key is `host:port`, without brackets.
+ * Reads the instances and recent withdrawals with these keys or hosts, or else all. A key is `host:port`, without brackets.
  *
  * @param table as SQL
  */
@@ -18,14 +18,18 @@ export async function lookupRows(
   run: Run,
   table: string,
   signal: AbortSignal,
-  keys?: readonly string[],
+  which?: readonly string[] | HostRange,
 ): Promise<Map<string, InstanceLike>> {
   // Each key gets a row, even if the table has none for it. An empty result would cast doubt on the row security.
   const some = `SELECT ${COLUMNS} FROM json_to_recordset($2::json) AS named (host text, port integer)
     LEFT JOIN (SELECT * FROM ${table} WHERE ${IS_LISTED}) AS listed USING (host, port)`;
-  const rows = await (keys
-    ? run(signal, some, JSON.stringify(keys.map(addressOf)))
-    : run(signal, `SELECT ${COLUMNS} FROM ${table} WHERE ${IS_LISTED}`));
+  const all = `SELECT ${COLUMNS} FROM ${table} WHERE ${IS_LISTED}`;
+  const read = () => {
+    if (which === undefined) return run(signal, all);
+    if ("first" in which) return run(signal, `${all} AND host BETWEEN $2 AND $3`, which.first, which.last);
+    return run(signal, some, JSON.stringify(which.map(addressOf)));
+  };
+  const rows = await read();
   const entries = new Map<string, InstanceLike>();
   for (const { instance, alive } of rows) {
     if (alive === null) continue;

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { consulDiscovery } from "@rollcall/consul";
 import type { Announcer } from "@rollcall/core";
+import { isReady } from "@rollcall/core/traffic";
 import { postgresStore } from "@rollcall/postgres";
 import { beforeAll, describe, type ExpectStatic, it } from "vitest";
 import { atEnd, once } from "../../adapters/kubernetes/support/at-end.ts";
@@ -106,7 +107,9 @@ describe("the records of discoveries and leases", () => {
           expect(await parts.discovery?.lookup()).toEqual([instance]);
           const announcement = await (parts.discovery as unknown as Announcer).announce(workerOf(43));
           await announcement[Symbol.asyncDispose]();
-          expect(await parts.discovery?.lookup()).toEqual([instance]);
+          // In the databases, it is now a copy of the ready worker's record, which says that it is ready.
+          expect(await parts.discovery?.lookup()).toMatchObject([instance]);
+          expect((await parts.discovery?.lookup())?.map(isReady)).toEqual([true]);
         },
       );
     }

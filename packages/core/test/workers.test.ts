@@ -5,15 +5,27 @@ import { defineDiscovery, formatEndpoint, type ServiceInstance } from "../src/in
 
 const TTL_MS = 15_000;
 
-/** A registry with one record for each address. `beforeWrite` can delay the writes of the service that clients read. */
+/**
+ * A registry with one record for each address. `beforeWrite` can delay the writes of the service that clients read,
+ * and `afterWrite` can lose the response to a write.
+ */
 function registry() {
   const clock = new VirtualClock();
   const rows = new Map<string, { suffix: string; self: ServiceInstance; writer: string; until: number }>();
-  const state = { writes: 0, beforeWrite: async (_: ServiceInstance) => {} };
+  const state = {
+    writes: 0,
+    recordsRead: 0,
+    beforeWrite: async (_: ServiceInstance) => {},
+    afterWrite: async () => {},
+  };
   const listed = (suffix: string) =>
     [...rows.values()].filter((row) => row.suffix === suffix && row.until > clock.now()).map(({ self }) => self);
   const recordsOf = (suffix: string): AddressRecords => ({
-    lookup: async () => listed(suffix),
+    async lookup({ hosts }) {
+      const found = listed(suffix).filter(({ host }) => !hosts || (hosts.first <= host && host <= hosts.last));
+      state.recordsRead += found.length;
+      return found;
+    },
     registration(first, writer) {
       const key = suffix + formatEndpoint(first);
       return {
@@ -21,6 +33,7 @@ function registry() {
           if (suffix === "") await state.beforeWrite(self);
           state.writes++;
           rows.set(key, { suffix, self, writer, until: clock.now() + TTL_MS });
+          await state.afterWrite();
         },
         async update(self, request) {
           const row = rows.get(key);
@@ -38,7 +51,10 @@ function registry() {
     },
   });
   /** Without a pid, the process announces itself as a plain server. @param isAlive whether the process still renews */
-  async function worker(pid: number | undefined, { port = 80, ready = true, isAlive = true, version = "1" } = {}) {
+  async function worker(
+    pid: number | undefined,
+    { host = "10.0.0.7", port = 80, ready = true, isAlive = true, version = "1" } = {},
+  ) {
     const discovery = defineDiscovery({
       name: "acme",
       clock: isAlive ? clock : new VirtualClock(),
@@ -48,9 +64,9 @@ function registry() {
     onTestFinished(() => discovery[Symbol.asyncDispose]());
     const metadata = { ready: String(ready), version };
     return await discovery.announce({
-      host: "10.0.0.7",
+      host,
       port,
-      ...(pid && { id: `10.0.0.7:${port}:worker-${pid}` }),
+      ...(pid && { id: `${host}:${port}:worker-${pid}` }),
       metadata,
     });
   }
@@ -118,4 +134,68 @@ it("the metadata of a worker end with it", async () => {
   await worker(1);
   await (await worker(2, { version: "2" }))[Symbol.asyncDispose]();
   expect(listed("")).toMatchObject([{ metadata: { ready: "true", version: "1" } }]);
+});
+
+it("the address has the metadata of its first ready worker, whichever has started last", async () => {
+  const { listed, worker } = registry();
+  await worker(1, { version: "1", ready: false });
+  await worker(2, { version: "2" });
+  await worker(3, { version: "3" });
+  expect(listed("")).toMatchObject([{ metadata: { ready: "true", version: "2" } }]);
+});
+
+it("the metadata of a crashed worker end when its record has expired", async () => {
+  const { clock, listed, worker } = registry();
+  await worker(2);
+  await worker(1, { version: "2", isAlive: false });
+  await clock.advance(TTL_MS + 5_000);
+  expect(listed("")).toMatchObject([{ metadata: { ready: "true", version: "1" } }]);
+});
+
+it("the renewal of a ready worker corrects a pause that was written late, by a worker that then crashed", async () => {
+  const world = registry();
+  const first = await world.worker(1, { isAlive: false });
+  world.beforeWrite = async (self) => {
+    if (isReady(self)) return;
+    await world.worker(2);
+    world.afterWrite = () => Promise.reject(new Error("the connection broke"));
+  };
+  await expect(first.setReady?.(false)).rejects.toThrow("the connection broke");
+  world.afterWrite = async () => {};
+  expect(world.readiness()).toEqual([false]);
+  await world.clock.advance(5_000);
+  expect(world.readiness()).toEqual([true]);
+});
+
+it("a ready worker takes over a record that says the same, so that a plain server cannot withdraw it", async () => {
+  const { readiness, worker } = registry();
+  const plain = await worker(undefined);
+  await worker(2);
+  await plain[Symbol.asyncDispose]();
+  expect(readiness()).toEqual([true]);
+});
+
+it("a worker that stops does not prolong the record of a crashed one", async () => {
+  const { clock, readiness, worker } = registry();
+  await worker(1, { isAlive: false });
+  const second = await worker(2, { isAlive: false });
+  await clock.advance(TTL_MS - 1);
+  await second.setReady?.(false);
+  await second[Symbol.asyncDispose]();
+  await clock.advance(1);
+  expect(readiness()).toEqual([]);
+});
+
+it("what a worker reads does not grow with the number of machines", async () => {
+  const recordsReadBeside = async (machines: number) => {
+    const world = registry();
+    for (let at = 0; at < machines; at++) await world.worker(1, { host: `10.0.0.${70 + at}`, isAlive: false });
+    world.recordsRead = 0;
+    const announcement = await world.worker(1);
+    await announcement.setReady?.(false);
+    await world.clock.advance(5_000);
+    await announcement[Symbol.asyncDispose]();
+    return world.recordsRead;
+  };
+  expect(await recordsReadBeside(20)).toBe(await recordsReadBeside(0));
 });

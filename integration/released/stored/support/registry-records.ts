@@ -81,7 +81,7 @@ export async function writeRegistry(load: Load, adapter: string, place: Place, s
   return { records, dump: await place.dump() };
 }
 
-/** The registries that have one record for each address, so that its workers note their readiness beside it. */
+/** The registries in which the records of workers have a form of their own. */
 export const WITH_WORKER_RECORDS = ["redis", "postgres", "mysql", "mongodb"];
 export const SHARED_PORT = { host: "10.0.0.9", port: 8080, metadata: { zone: "Zürich" } };
 
