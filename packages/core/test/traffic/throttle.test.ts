@@ -96,6 +96,14 @@ describe("a slow instance among five", () => {
     expect(await share(2_000, refusing)).toBeLessThan(0.02);
   });
 
+  it("stays throttled if only one of the others begins to reject calls", async () => {
+    const { share } = client("abcdefghij");
+    await share(500, healthy);
+    await share(500, slowA);
+    const rejectingB: Respond = (host, attempt) => (host === "b" ? rejectingA("a", attempt) : slowA(host, attempt));
+    expect(await share(1_000, rejectingB)).toBeLessThan(0.02);
+  });
+
   it("is not throttled by calls with a key", async () => {
     const { share } = client("abcde");
     await share(200, slowA, (call) => call);

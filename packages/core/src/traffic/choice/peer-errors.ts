@@ -20,6 +20,7 @@ export class PeerErrors {
   #calls = 0;
   #errors = 0;
   #logOdds = 0;
+  #lastErring: object | undefined;
   #reliefUntil = -Infinity;
 
   isOverloaded(now: number): boolean {
@@ -27,12 +28,15 @@ export class PeerErrors {
   }
 
   /** A call of an unthrottled candidate has ended. @param isError whether it has failed or was rejected */
-  add(isError: boolean, isAnyThrottled: boolean, now: number): void {
+  add(candidate: object, isError: boolean, isAnyThrottled: boolean, now: number): void {
     const usual = (this.#errors + 1) / (this.#calls + 2);
     const weight = isAnyThrottled ? THROTTLED_WEIGHT : 1;
     this.#calls += weight * (1 - this.#calls / AVERAGED_CALLS);
     this.#errors += weight * (Number(isError) - this.#errors / AVERAGED_CALLS);
-    if (!isAnyThrottled) return;
+    if (!isAnyThrottled) this.#logOdds = 0;
+    // An overload reaches all peers, while the errors of a single one are its own fault.
+    if (!isAnyThrottled || (isError && candidate === this.#lastErring)) return;
+    if (isError) this.#lastErring = candidate;
     const raised = Math.min((1 + usual) / 2, OVERLOAD.times * usual + OVERLOAD.plus);
     this.#logOdds = Math.max(0, this.#logOdds + Math.log(isError ? raised / usual : (1 - raised) / (1 - usual)));
     if (this.#logOdds < Math.log(ODDS)) return;
