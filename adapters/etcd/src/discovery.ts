@@ -8,8 +8,11 @@ import { checkOptions, type EtcdDiscoveryOptions } from "./options.js";
 import { ReadConnection } from "./read-connection.js";
 import { etcdRegistration } from "./registration.js";
 
+/** A stale read must not wait for a read that waits for a leader. */
+type Readers = Record<"current" | "stale", ReadConnection>;
+
 /** Each announcement has a connection of its own anyway. */
-const sharing = new SharedConnections<ReadConnection>();
+const sharing = new SharedConnections<Readers>();
 
 /**
  * Lists the instances of a service in etcd, and announces nodes there.
@@ -24,12 +27,18 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
   setMaxListeners(0, life.signal);
   const hosts = () => (checked.client ? hostsOf(checked.client) : checked.urls);
   const key = [urls, srv, srvName, auth, tls, keepAliveMs, timeoutMs, clock];
-  const share = sharing.shareFor({ name, key, create: () => new ReadConnection() });
-  const read: Read = (signal, ask) => {
-    // The client of the application has the connections.
-    const connection = client ? new ReadConnection() : share.shared();
-    return share.lookUp(() => connection.read({ name, options: checked, signal, ask }));
-  };
+  const share = sharing.shareFor({
+    name,
+    key,
+    create: () => ({ current: new ReadConnection(), stale: new ReadConnection() }),
+  });
+  const reader =
+    (kind: keyof Readers): Read =>
+    (signal, ask) => {
+      // The client of the application has the connections.
+      const connection = client ? new ReadConnection() : share.shared()[kind];
+      return share.lookUp(() => connection.read({ name, options: checked, signal, ask }));
+    };
   return defineDiscovery({
     // A member ends its watches when it has no leader.
     checkMs: Infinity,
@@ -46,9 +55,9 @@ export function etcdDiscovery(options: EtcdDiscoveryOptions): DefinedDiscovery &
         srv === undefined ? hosts().join(", ") || "the servers of the option client" : `the servers in ${records}`;
       return `etcd at ${servers} for the keys below ${folder}`;
     },
-    lookup: ({ signal }) => lookUp(read, checked, signal),
-    staleLookup: ({ signal }) => lookUp(read, checked, signal, true),
-    subscribe: (request) => browse(read, checked, request),
+    lookup: ({ signal }) => lookUp(reader("current"), checked, signal),
+    staleLookup: ({ signal }) => lookUp(reader("stale"), checked, signal, true),
+    subscribe: (request) => browse(reader("current"), checked, request),
     registration: (self) => etcdRegistration(self, name, checked, life.signal),
     dispose() {
       life.abort(disposedError(name));
