@@ -20,8 +20,8 @@ const IDLE_MS = 10_000;
 
 /** Errors that a new connection would get, too. */
 const LEAVES_USABLE = /^(ASK|BUSY|LOADING|MISCONF|OOM|TRYAGAIN|WRONGTYPE) /;
-/** The server has closed the connection, or the error of another discovery has. */
-const CLOSED = /^(The client is closed|Socket closed unexpectedly)|ECONNRESET|EPIPE/;
+/** The server has closed the connection, or the error or timeout of another discovery has. */
+const CLOSED = /^(The client is closed|Disconnects client|Socket closed unexpectedly)|ECONNRESET|EPIPE/;
 
 /** How one discovery reaches Redis. Errors are those of the client. */
 export interface Connection {

@@ -13,8 +13,8 @@ export interface SubscriberEvents {
 
 /** One connection that receives messages. It never leaves a channel, because the documented ACL has no `UNSUBSCRIBE`. */
 export class Subscriber {
-  /** The channels that it has, or has asked for. node-redis sends no second request for any of them. */
-  readonly channels = new Set<string>();
+  /** The channels that it has asked for, each with the server's confirmation. node-redis sends no second request for any of them. */
+  readonly channels = new Map<string, Promise<void>>();
   readonly #events: SubscriberEvents;
   readonly #created: Promise<OwnClient>;
   readonly #opening: Promise<OwnClient>;
@@ -33,18 +33,15 @@ export class Subscriber {
     this.#opening.catch(events.lost);
   }
 
-  /** Resolves when the server has confirmed the channels. */
-  async add(channels: readonly string[]): Promise<void> {
-    for (const channel of channels) this.channels.add(channel);
-    try {
-      const { client } = await this.#opening;
-      if (this.#isClosed) return;
-      // node-redis calls the function with each message. ioredis emits them.
-      await call(client, "subscribe", channels, ...("status" in client ? [] : [this.#receive]));
-    } catch (error) {
-      for (const channel of channels) this.channels.delete(channel);
-      throw error;
+  /** Resolves when the server has confirmed the channels, also those that an earlier call has asked for. */
+  async add(channels: Iterable<string>): Promise<void> {
+    const wanted = [...new Set(channels)];
+    const missing = wanted.filter((channel) => !this.channels.has(channel));
+    if (missing.length > 0) {
+      const confirmed = this.#subscribe(missing);
+      for (const channel of missing) this.channels.set(channel, confirmed);
     }
+    await Promise.all(wanted.map((channel) => this.channels.get(channel)));
   }
 
   async close(): Promise<void> {
@@ -57,6 +54,18 @@ export class Subscriber {
       await Promise.race([own.lingering, sleep(systemClock, OPENING_MS)]);
     }
     await disconnect(own);
+  }
+
+  async #subscribe(channels: readonly string[]): Promise<void> {
+    try {
+      const { client } = await this.#opening;
+      if (this.#isClosed) return;
+      // node-redis calls the function with each message. ioredis emits them.
+      await call(client, "subscribe", channels, ...("status" in client ? [] : [this.#receive]));
+    } catch (error) {
+      for (const channel of channels) this.channels.delete(channel);
+      throw error;
+    }
   }
 
   async #open(own: OwnClient): Promise<OwnClient> {
@@ -83,7 +92,7 @@ export class Subscriber {
   #resubscribeAfterReconnect({ client }: OwnClient): void {
     let isFirst = true;
     on(client, "ready", () => {
-      const channels = isFirst ? [] : [...this.channels];
+      const channels = isFirst ? [] : [...this.channels.keys()];
       isFirst = false;
       for (const channel of channels) {
         call(client, "subscribe", channel).then(() => this.#events.message(channel), this.#events.lost);

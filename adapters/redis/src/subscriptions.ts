@@ -2,6 +2,9 @@ import { setImmediate } from "node:timers/promises";
 import type { OwnClient } from "./client.js";
 import { Subscriber } from "./subscriber.js";
 
+/** A connection takes no further subscription if it has so many more channels than subscriptions. */
+const MAX_UNUSED_CHANNELS = 100;
+
 export interface Subscription {
   readonly channel: string;
   /** Also called without a message when the server has begun to send messages. */
@@ -21,6 +24,8 @@ export class Subscriptions {
   readonly #onEmpty: () => void;
   /** The connections with their subscriptions, oldest first. */
   readonly #connections = new Map<Subscriber, Set<Subscription>>();
+  /** The subscriptions that the server has confirmed. Only they move, and only to a connection that has one. */
+  readonly #confirmed = new WeakSet<Subscription>();
 
   /** @param create gives a client that is not connected yet */
   constructor(create: () => Promise<OwnClient>, onEmpty = () => {}) {
@@ -30,16 +35,22 @@ export class Subscriptions {
 
   /** @returns the function that ends the subscription */
   add(subscription: Subscription): () => void {
-    const newest = [...this.#connections.keys()].at(-1);
-    const subscriber = newest === undefined || newest.channels.has(subscription.channel) ? this.#connect() : newest;
+    const subscriber = this.#usableFor(subscription.channel) ?? this.#connect();
     this.#connections.get(subscriber)?.add(subscription);
     subscriber.add([subscription.channel]).then(() => {
+      this.#confirmed.add(subscription);
       subscription.onMessage();
-      return this.#takeOver(subscriber);
+      return this.#moveToNewest();
     }, subscription.onError);
     return () => {
       for (const each of this.#connections.keys()) this.#remove(each, subscription);
     };
+  }
+
+  #usableFor(channel: string): Subscriber | undefined {
+    const [newest, subscriptions] = [...this.#connections].at(-1) ?? [];
+    if (newest === undefined || newest.channels.has(channel)) return undefined;
+    return newest.channels.size - (subscriptions?.size ?? 0) < MAX_UNUSED_CHANNELS ? newest : undefined;
   }
 
   #connect(): Subscriber {
@@ -56,21 +67,17 @@ export class Subscriptions {
     return subscriber;
   }
 
-  /** Moves the subscriptions of all older connections to one that works. */
-  async #takeOver(target: Subscriber): Promise<void> {
-    const all = [...this.#connections];
-    const older = all.slice(
-      0,
-      Math.max(
-        0,
-        all.findIndex(([subscriber]) => subscriber === target),
-      ),
+  /** Moves the subscriptions to the newest connection that works. */
+  async #moveToNewest(): Promise<void> {
+    const all = [...this.#connections].flatMap(([from, subscriptions]) =>
+      [...subscriptions].map((each) => ({ from, each })),
     );
-    const moves = older.flatMap(([from, subscriptions]) => [...subscriptions].map((each) => ({ from, each })));
-    const missing = new Set(moves.map(({ each }) => each.channel)).difference(target.channels);
-    if (moves.length === 0) return;
+    const confirmed = all.filter(({ each }) => this.#confirmed.has(each));
+    const target = confirmed.at(-1)?.from;
+    const moves = confirmed.filter(({ from }) => from !== target);
+    if (target === undefined || moves.length === 0) return;
     try {
-      if (missing.size > 0) await target.add([...missing]);
+      await target.add(moves.map(({ each }) => each.channel));
     } catch {
       // They stay on their old connections, which report their own failures.
       return;
