@@ -3,14 +3,16 @@ import { toDiscoveryError } from "@rollcall/core/adapter";
 import type { Bus, BusEvents } from "../bus/bus.js";
 import type { Setup } from "./setup.js";
 
+/** The present shared connection may be dead, or at the server's limit of subscriptions. So a new one gets a try, too. */
+const SHARED_TRIES = 2;
+
 /**
  * Opens a bus to the first server on which `begin` succeeds. Each server has its own permissions and limits, and applies
  * them only after it has accepted the connection.
  *
  * @param events are called only after `begin` has succeeded
  * @param begin sends the first requests. Then it calls `check`, which throws if the server has denied one
- * @param mayShare whether to try a shared connection first. If `begin` fails there, the bus gets a connection of its own,
- *   because the shared one may be dead, or at the server's limit of subscriptions
+ * @param mayShare whether to try shared connections first. If `begin` fails there, too, the bus gets a connection of its own
  */
 export async function openWorkingBus(
   { name, client, open }: Setup,
@@ -20,7 +22,8 @@ export async function openWorkingBus(
   mayShare = false,
 ): Promise<Bus> {
   const failed = new Map<string, DiscoveryError>();
-  for (let isFirst = true; ; isFirst = false) {
+  let sharedTries = mayShare ? SHARED_TRIES : 0;
+  for (;;) {
     let isWorking = false;
     let problem: DiscoveryError | undefined;
     const on = (event: keyof BusEvents) => (error: DiscoveryError) => {
@@ -30,11 +33,7 @@ export async function openWorkingBus(
     const check = () => {
       if (problem) throw problem;
     };
-    const bus = await open(
-      signal,
-      { lost: on("lost"), denied: on("denied") },
-      { failed, mayShare: mayShare && isFirst },
-    );
+    const bus = await open(signal, { lost: on("lost"), denied: on("denied") }, { failed, mayShare: sharedTries-- > 0 });
     try {
       await begin(bus, check);
       check();
@@ -45,6 +44,9 @@ export async function openWorkingBus(
       await bus.close();
       if (client || signal.aborted || bus.server === undefined) throw error;
       if (!bus.retire) failed.set(bus.server, error);
+      // A denied subject says nothing against the connection.
+      else if (error.code === "FORBIDDEN") sharedTries = 0;
+      else bus.retire();
     }
   }
 }
