@@ -59,7 +59,7 @@ const REGISTRIES = {
     })),
   ],
   MariaDB: [
-    4,
+    2,
     starting(mariadb, async (program) => {
       const server = await MysqlServer.start(program);
       return {
@@ -69,7 +69,7 @@ const REGISTRIES = {
     }),
   ],
   MongoDB: [
-    5,
+    4,
     starting(mongodb, async (program) => ({
       server: await MongodbServer.start(program),
       create: (port, service) => mongodbDiscovery({ ...polling, service, url: `mongodb://127.0.0.1:${port}/shop` }),

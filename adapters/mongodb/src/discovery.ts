@@ -1,15 +1,23 @@
 import { randomUUID } from "node:crypto";
-import { type Announcer, type DefinedDiscovery, defineDiscovery, type ServiceInstance } from "@rollcall/core";
+import {
+  type Announcer,
+  type DefinedDiscovery,
+  defineDiscovery,
+  type InstanceLike,
+  type ServiceInstance,
+} from "@rollcall/core";
 import type { OptionRules } from "@rollcall/core/adapter";
 import {
   type AddressRecords,
   type ConnectionShare,
+  JointLookups,
   millisecondsRule,
   registrationByAddress,
   removed,
+  Semaphore,
   SharedConnections,
 } from "@rollcall/core/adapter";
-import { Collection, successorOf } from "./client/collection.js";
+import { Collection, type Requests, successorOf } from "./client/collection.js";
 import { type Connection, connectionOf } from "./client/connection.js";
 import {
   checkOptions,
@@ -55,9 +63,15 @@ const KEPT_MS = 1000 * EXPIRY.expireAfterSeconds;
 const TOMBSTONE = { withdrawn: true, expiresAt: { $subtract: ["$$NOW", KEPT_MS - 60_000] } };
 const IS_TOMBSTONE = { withdrawn: true, $expr: { $gt: ["$expiresAt", { $subtract: ["$$NOW", KEPT_MS] }] } };
 
-/** A connection runs one lookup at a time. The driver adds up to two for each server, with which it monitors that server. */
-const SHARED_CONNECTIONS = 3;
+/** The driver adds up to two for each server, with which it monitors that server. */
+const SHARED_CONNECTIONS = 2;
+const JOINT_SERVICES = 128;
 const CLOSED = /^connection \S+ to \S+ closed|ECONNRESET|EPIPE|^Connection pool for \S+ was cleared/;
+
+type Listed = ServiceInstance & { readonly service: string; readonly isAlive: boolean };
+
+/** The lookups on each client. They wait here and not in the driver's pool, so that one request can serve them all. */
+const queues = new WeakMap<Connection, { readonly joint: JointLookups<Listed>; readonly turns: Semaphore }>();
 
 const sharing = new SharedConnections<Connection>({
   close: (connection) => connection.close(),
@@ -108,7 +122,19 @@ export function discoveryOn(
     clock,
   });
   const recordsOf = (suffix: string) => documentsOf(connection, instances, service + suffix, ttlMs);
-  const { lookup } = recordsOf("");
+  const lookup: AddressRecords["lookup"] = async ({ signal }) => {
+    const createQueue = () => ({
+      joint: new JointLookups<Listed>(JOINT_SERVICES),
+      turns: new Semaphore(SHARED_CONNECTIONS),
+    });
+    const { joint, turns } = queues.getOrInsertComputed(share?.current() ?? connection, createQueue);
+    const found = await joint.lookUp(service, (work) =>
+      instances.ask(signal, (requests) =>
+        turns.take(signal, () => work((services) => listedByService(requests, services))),
+      ),
+    );
+    return found.map(instanceOf);
+  };
 
   return defineDiscovery({
     name,
@@ -134,8 +160,6 @@ export function discoveryOn(
 
 /** The documents of one service. */
 function documentsOf(connection: Connection, instances: Collection, service: string, ttlMs: number): AddressRecords {
-  const ofService = { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
-
   /** The registration of one instance. It leaves the document alone while another announcer has replaced it. */
   const registration: AddressRecords["registration"] = ({ host, port, id }, writer) => {
     const _id = { service, host, port };
@@ -177,14 +201,31 @@ function documentsOf(connection: Connection, instances: Collection, service: str
   return {
     lookup: ({ signal, hosts }) =>
       instances.ask(signal, async (requests) => {
-        const fields = { _id: 0, host: "$_id.host", port: "$_id.port", id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };
         const range = hosts && {
           _id: { $gt: { service, host: hosts.first }, $lt: { service, host: successorOf(hosts.last) } },
         };
-        const stages = [{ $match: { ...(range ?? ofService), $or: [IS_ALIVE, IS_TOMBSTONE] } }, { $project: fields }];
-        const found = (await requests.aggregate(stages)) as (ServiceInstance & { isAlive: boolean })[];
-        return found.map((instance) => (instance.isAlive ? instance : removed(instance)));
+        return (await listed(requests, range ?? ofService(service))).map(instanceOf);
       }),
     registration,
   };
+}
+
+function ofService(service: string): object {
+  return { _id: { $gt: { service }, $lt: { service: successorOf(service) } } };
+}
+
+/** The live documents and the recent withdrawals. */
+async function listed(requests: Requests, filter: object): Promise<Listed[]> {
+  const address = { service: "$_id.service", host: "$_id.host", port: "$_id.port" };
+  const fields = { _id: 0, ...address, id: 1, metadata: 1, isAlive: IS_ALIVE.$expr };
+  const stages = [{ $match: filter }, { $match: { $or: [IS_ALIVE, IS_TOMBSTONE] } }, { $project: fields }];
+  return (await requests.aggregate(stages)) as Listed[];
+}
+
+async function listedByService(requests: Requests, services: readonly string[]): Promise<Map<string, Listed[]>> {
+  return Map.groupBy(await listed(requests, { $or: services.map(ofService) }), ({ service }) => service);
+}
+
+function instanceOf(instance: Listed): InstanceLike {
+  return instance.isAlive ? instance : removed(instance);
 }

@@ -12,6 +12,7 @@ import {
 import {
   type AddressRecords,
   type ConnectionShare,
+  JointLookups,
   millisecondsRule,
   type OptionRules,
   readOptions,
@@ -22,7 +23,7 @@ import {
 import { type MysqlServerOptions, NAME_RULE, poolsFor, SERVER_DEFAULTS, SERVER_RULES } from "./server/options.js";
 import type { Pool } from "./server/pool.js";
 import { type Run, requestsOn } from "./server/requests.js";
-import { IS_PRIMARY, type Row, type Value } from "./server/session.js";
+import { IS_PRIMARY, type Row, type Session, type Value } from "./server/session.js";
 import { instanceTables } from "./server/tables.js";
 
 /** Options of {@link mysqlDiscovery}. Durations are milliseconds. */
@@ -50,6 +51,8 @@ export const MYSQL_DEFAULTS = Object.freeze({ ...SERVER_DEFAULTS, ttlMs: 15_000,
 const WRITER = "rollcall-writer:";
 const WITHDRAWN = '{"rollcall-withdrawn":null}';
 
+const IS_ALIVE = "expires_at > UTC_TIMESTAMP(6)";
+
 const RULES: OptionRules<MysqlDiscoveryOptions> = {
   service: { ...NAME_RULE, isRequired: true },
   ...SERVER_RULES,
@@ -58,8 +61,12 @@ const RULES: OptionRules<MysqlDiscoveryOptions> = {
   timeoutMs: millisecondsRule(1),
 };
 
-/** A connection runs one lookup at a time, so a distant server needs several for the polls of many services. */
-const SHARED_CONNECTIONS = 4;
+/** With one more for an announcement, a process has three. */
+const SHARED_CONNECTIONS = 2;
+/** A statement for several services always has so many, so that a connection prepares only one. */
+const JOINT_SERVICES = 128;
+
+const jointOnPool = new WeakMap<Pool, JointLookups<Row>>();
 
 /** A request on a connection that has turned out to be closed is repeated by {@link requestsOn}. */
 const sharing = new SharedConnections<Pool>({ close: (pool) => pool.close() });
@@ -100,6 +107,13 @@ export function discoveryOn(
   const runOn = (used: Pool) => requestsOn(used, { ...checked, name, tables, connections: 2, isUrgent: true });
   const run: Run = (...request) => runs.getOrInsertComputed(share?.current() ?? pool, runOn)(...request);
   const recordsOf = (suffix: string) => rowsOf(run, String(table), service + suffix, ttlMs);
+  const lookup: AddressRecords["lookup"] = async ({ signal }) => {
+    const joint = jointOnPool.getOrInsertComputed(share?.current() ?? pool, () => new JointLookups(JOINT_SERVICES));
+    const rows = await joint.lookUp(service, (work) =>
+      run(signal, (session) => work((services) => rowsByService(session, String(table), services))),
+    );
+    return rows.map(instanceOf);
+  };
 
   return defineDiscovery({
     name,
@@ -116,7 +130,7 @@ export function discoveryOn(
       const place = `the table ${table}${isShown ? ` of the database ${database}` : ""}`;
       return `MySQL at ${address} for the service ${service}, in ${place}`;
     },
-    lookup: recordsOf("").lookup,
+    lookup,
     registration(self) {
       share?.separate();
       return registrationByAddress(self, randomUUID(), recordsOf);
@@ -134,7 +148,6 @@ function rowsOf(run: Run, table: string, service: string, ttlMs: number): Addres
     });
   const expiry = `UTC_TIMESTAMP(6) + INTERVAL ${Math.ceil(1000 * ttlMs)} MICROSECOND`;
   const atAddress = "service = ? AND host = ? AND port = ?";
-  const isAlive = "expires_at > UTC_TIMESTAMP(6)";
 
   /** The registration of one instance. It leaves the row alone while another announcer has replaced it. */
   const registration: AddressRecords["registration"] = ({ host, port, id }, writerId) => {
@@ -145,9 +158,9 @@ function rowsOf(run: Run, table: string, service: string, ttlMs: number): Addres
       run(signal, async (session) => {
         await session.requirePrimary();
         const sql = `UPDATE ${table} SET metadata = COALESCE(?, metadata), expires_at = ${expiry}
-        WHERE ${atAddress} AND INSTR(metadata, ?) > 0 AND ${isAlive}`;
+        WHERE ${atAddress} AND INSTR(metadata, ?) > 0 AND ${IS_ALIVE}`;
         if ((await session.change(sql, [metadata, service, host, port, writer])) > 0) return true;
-        const replacement = `SELECT port FROM ${table} WHERE ${atAddress} AND ${isAlive}`;
+        const replacement = `SELECT port FROM ${table} WHERE ${atAddress} AND ${IS_ALIVE}`;
         return (await session.rows(replacement, [service, host, port])).length > 0;
       });
     return {
@@ -176,19 +189,39 @@ function rowsOf(run: Run, table: string, service: string, ttlMs: number): Addres
 
   return {
     async lookup({ signal, hosts }) {
-      const sql = `SELECT host, port, id, metadata FROM ${table}
-        WHERE service = ? ${hosts ? "AND host BETWEEN ? AND ?" : ""} AND ${IS_PRIMARY}
-        AND (${isAlive} OR metadata = '${WITHDRAWN}' AND expires_at > UTC_TIMESTAMP() - INTERVAL 1 HOUR)`;
-      const rows = await run(signal, async (session) => {
-        const found = await session.rows(sql, hosts ? [service, hosts.first, hosts.last] : [service]);
-        // On a replica that lags, rows seem to have expired.
-        if (found.length === 0) await session.requirePrimary();
-        return found;
-      });
+      const condition = `service = ? ${hosts ? "AND host BETWEEN ? AND ?" : ""}`;
+      const values = hosts ? [service, hosts.first, hosts.last] : [service];
+      const rows = await run(signal, (session) => listedRows(session, table, condition, values));
       return rows.map(instanceOf);
     },
     registration,
   };
+}
+
+/** The live rows and the recent withdrawals. The last column is the service. */
+async function listedRows(
+  session: Session,
+  table: string,
+  condition: string,
+  values: readonly Value[],
+): Promise<Row[]> {
+  const sql = `SELECT host, port, id, metadata, service FROM ${table} WHERE ${condition} AND ${IS_PRIMARY}
+    AND (${IS_ALIVE} OR metadata = '${WITHDRAWN}' AND expires_at > UTC_TIMESTAMP() - INTERVAL 1 HOUR)`;
+  const found = await session.rows(sql, values);
+  // On a replica that lags, rows seem to have expired.
+  if (found.length === 0) await session.requirePrimary();
+  return found;
+}
+
+async function rowsByService(
+  session: Session,
+  table: string,
+  services: readonly string[],
+): Promise<Map<string, Row[]>> {
+  const length = services.length === 1 ? 1 : JOINT_SERVICES;
+  const values = Array.from({ length }, (_, at) => services[at % services.length] as string);
+  const rows = await listedRows(session, table, `service IN (${values.map(() => "?")})`, values);
+  return Map.groupBy(rows, (row) => String(row.at(-1)));
 }
 
 function instanceOf([host, port, id, metadata]: Row): InstanceLike {

@@ -33,6 +33,21 @@ it.for([
   expect(discovery("a", { key: one }).current() === discovery("b", { key: other }).current()).toBe(isShared);
 });
 
+it("a discovery keeps the key that it had when it was created", () => {
+  const { discovery } = adapter();
+  const key = { url: new URL("mysql://db/a"), tls: { ca: "a" } };
+  const changes = [
+    () => {},
+    () => Object.assign(key.url, { pathname: "/b" }),
+    () => Object.assign(key.tls, { ca: "b" }),
+  ];
+  const shares = changes.map((change, at) => {
+    change();
+    return discovery(`d${at}`, { key });
+  });
+  expect(new Set(shares.map((share) => share.current())).size).toBe(3);
+});
+
 it("only discoveries with the very same client share connections", () => {
   const { discovery } = adapter();
   const client = {};

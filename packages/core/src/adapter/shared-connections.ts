@@ -27,7 +27,7 @@ export interface ShareOptions<Connections> {
   readonly client?: object | undefined;
   /**
    * All other values on which the shared connections depend, such as the URL, the login, TLS, the timeout and the clock.
-   * Plain objects, arrays and bytes are compared by their content, and functions and other objects by their identity.
+   * Plain objects, arrays, URLs and bytes are compared by their content, and functions and other objects by their identity.
    */
   readonly key: unknown;
   /**
@@ -75,13 +75,15 @@ export class SharedConnections<Connections> {
   /** Opens nothing. A discovery that is never used keeps no connection of another one open. */
   shareFor(options: ShareOptions<Connections>): ConnectionShare<Connections> {
     const { name, own } = options;
+    // A program may change one object of options between two discoveries.
+    const asCreated = { ...options, key: copyOf(options.key) };
     const rules = this.#rules;
     let entry: Entry<Connections> | undefined;
     let isSeparate = false;
     let isClosed = false;
     const shared = () => {
       if (isClosed) throw failure(name, "DISPOSED", "it has been disposed. Create a new one.");
-      entry ??= this.#join(options);
+      entry ??= this.#join(asCreated);
       return entry.connections;
     };
     return {
@@ -143,6 +145,12 @@ function isSame(one: unknown, other: unknown): boolean {
   if (one instanceof Uint8Array && other instanceof Uint8Array) return Buffer.compare(one, other) === 0;
   if (!isPlain(one) || !isPlain(other)) return false;
   return Object.keys({ ...one, ...other }).every((name) => isSame(one[name], other[name]));
+}
+
+function copyOf(value: unknown): unknown {
+  if (value instanceof URL) return value.href;
+  if (!isPlain(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, copyOf(each)]));
 }
 
 function isPlain(value: unknown): value is Record<string, unknown> {

@@ -1,0 +1,54 @@
+/** Reads several services with one request. @returns the records by service. A service without records may be missing. */
+export type ReadServices<Found> = (services: readonly string[]) => Promise<ReadonlyMap<string, readonly Found[]>>;
+
+interface Waiting<Found> {
+  readonly service: string;
+  /** Whether a request in flight reads it. */
+  isRead: boolean;
+  found?: readonly Found[];
+}
+
+/**
+ * Lets one request serve all lookups that wait for a connection, for a database that runs one request at a time on each.
+ * Otherwise the polls of many services would queue on a few shared connections, until they time out.
+ *
+ * No lookup waits for the request of another one. Each still takes its turn, and ends at once if it has been served by
+ * then. So an abort or an error affects only its own lookup, and no result is older than the lookup that gets it.
+ */
+export class JointLookups<Found> {
+  readonly #maxServices: number;
+  readonly #waiting = new Set<Waiting<Found>>();
+
+  /** @param maxServices the most services of one request */
+  constructor(maxServices: number) {
+    this.#maxServices = maxServices;
+  }
+
+  /** @param inTurn waits for a connection, and then calls its argument with the function that reads on that connection */
+  async lookUp(
+    service: string,
+    inTurn: (work: (read: ReadServices<Found>) => Promise<readonly Found[]>) => Promise<readonly Found[]>,
+  ): Promise<readonly Found[]> {
+    const own: Waiting<Found> = { service, isRead: false };
+    this.#waiting.add(own);
+    try {
+      return await inTurn(async (read) => own.found ?? (await this.#read(own, read)));
+    } finally {
+      this.#waiting.delete(own);
+    }
+  }
+
+  async #read(own: Waiting<Found>, read: ReadServices<Found>): Promise<readonly Found[]> {
+    this.#waiting.delete(own);
+    const others = this.#waiting.values().filter((each) => !each.isRead);
+    const served = [own, ...others.take(this.#maxServices - 1)];
+    for (const each of served) each.isRead = true;
+    try {
+      const found = await read([...new Set(served.map(({ service }) => service))]);
+      for (const each of served) each.found = found.get(each.service) ?? [];
+      return found.get(own.service) ?? [];
+    } finally {
+      for (const each of served) each.isRead = each.found !== undefined;
+    }
+  }
+}
