@@ -1,3 +1,4 @@
+import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
@@ -11,6 +12,15 @@ function fatal(code: string, message: string): Buffer {
   const response = Buffer.from(`E....SFATAL\0C${code}\0M${message}\0\0`);
   response.writeInt32BE(response.length - 1, 1);
   return response;
+}
+
+/** The stored form of a password, see https://www.postgresql.org/docs/current/catalog-pg-authid.html */
+function verifierOf(password: string, iterations: number): string {
+  const salt = Buffer.from("sixteen bytes...");
+  const salted = pbkdf2Sync(password, salt, iterations, 32, "sha256");
+  const keyFor = (side: string) => createHmac("sha256", salted).update(`${side} Key`).digest();
+  const stored = createHash("sha256").update(keyFor("Client")).digest("base64");
+  return `SCRAM-SHA-256$${iterations}:${salt.toString("base64")}$${stored}:${keyFor("Server").toString("base64")}`;
 }
 
 const REFUSALS = {
@@ -39,6 +49,25 @@ describe.skipIf(!postgres)("a refused login to PostgreSQL", async () => {
     front.port = (listener.address() as AddressInfo).port;
     return front;
   }
+
+  it("does not happen with 200,000 iterations of SCRAM, and names the cause with ten million", async () => {
+    const admin = await clientOf(urlOf([server]));
+    const verifier = verifierOf("secret", 200_000);
+    const lookUpAs = async (name: string, stored: string) => {
+      await admin.query(`CREATE ROLE ${name} SUPERUSER LOGIN PASSWORD '${stored}'`);
+      return discoveryWith({ url: server.url({ name, secret: "secret" }), timeoutMs: 60_000 }).lookup();
+    };
+    expect(await lookUpAs("careful", verifier)).toEqual([]);
+    await expect(
+      lookUpAs(
+        "excessive",
+        verifier.replace("$200000:", () => "$10000000:"),
+      ),
+    ).rejects.toMatchObject({
+      code: "MISCONFIGURED",
+      message: expect.stringContaining("scram_iterations"),
+    });
+  });
 
   it.each(Object.entries(REFUSALS))("with %s lets requests wait for the connection that works", async (_, response) => {
     const front = await refusing(response, 1);
