@@ -18,6 +18,9 @@ export interface ServiceInstance {
 /**
  * All instances at one moment: frozen, without duplicates, in no particular order. An empty listing means that no
  * instance is registered. Failures are thrown instead.
+ *
+ * A listing of `defineDiscovery` also knows which instances were removed on purpose. A copy of the array loses that, and a
+ * balancer may then doubt their absence. So change a listing with a combinator, such as `filter` or `map`.
  */
 export type Listing = readonly ServiceInstance[];
 

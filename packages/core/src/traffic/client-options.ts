@@ -4,7 +4,7 @@ import type { Clock } from "../runtime/clock.js";
 import { callSafely } from "../runtime/detached.js";
 import { emitWarning } from "../runtime/stderr.js";
 import { describeThrown } from "../text/describe.js";
-import { DEFAULT_GRACE_MS } from "./panic-threshold.js";
+import { DEFAULT_GRACE_MS } from "./doubted-losses.js";
 import { PREFER_RULES, type PreferOptions } from "./prefer.js";
 
 /** What a balancer and the resolver for gRPC share. */

@@ -6,7 +6,7 @@ import { optionRule, readOptions } from "../options/options.js";
 import { systemClock } from "../runtime/clock.js";
 import { listingChannel } from "../runtime/conflating-channel.js";
 import { onAbort } from "../runtime/detached.js";
-import { DEFAULT_GRACE_MS, PanicThreshold } from "./panic-threshold.js";
+import { DEFAULT_GRACE_MS, DoubtedLosses } from "./doubted-losses.js";
 
 export interface DoubtOptions extends WaitingOptions {
   /** Milliseconds for which instances that vanish together are kept. 0 keeps none. Default: 30,000. */
@@ -32,7 +32,7 @@ export function doubtLosses<D extends ServiceDiscovery>(discovery: D, options: D
     clock,
     subscribe(request) {
       const channel = listingChannel(request.signal);
-      const doubt = new PanicThreshold({
+      const doubt = new DoubtedLosses({
         name: source.name,
         clock,
         graceMs,

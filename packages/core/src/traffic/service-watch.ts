@@ -11,7 +11,7 @@ import { after, type Clock } from "../runtime/clock.js";
 import { detached, onAbort } from "../runtime/detached.js";
 import { metadataProblems } from "./metadata.js";
 import { oncePerOutage } from "./outage-reports.js";
-import { PanicThreshold } from "./panic-threshold.js";
+import { DoubtedLosses } from "./doubted-losses.js";
 import { byReadiness } from "./readiness.js";
 
 /** The instances that can get calls, at least one; or why there is none. */
@@ -69,12 +69,12 @@ export class ServiceWatch {
     const { name } = discovery;
     const { clock, graceMs, timeoutMs, report } = this.#settings;
     const { signal, close } = openScope();
-    const doubt = new PanicThreshold({ name, clock, graceMs, report, publish: (listing) => this.#listed(listing) });
+    const doubt = new DoubtedLosses({ name, clock, graceMs, report, publish: (listing) => this.#listed(listing) });
     const reportOnce = oncePerOutage(discovery, { signal, report }, clock);
     const sources = supervisedSources(discovery);
     let isFailing = false;
 
-    /** The last listing counts at any age, also one from an earlier subscription. */
+    /** While the discovery fails, calls go to its last listing, however old, and also if an earlier subscription has read it. */
     const fallBack = (error: DiscoveryError) => {
       const { listing } = discovery.status;
       if (listing) doubt.hold(listing);
@@ -110,13 +110,13 @@ export class ServiceWatch {
     };
   }
 
-  /** A cluster needs instances that are not ready, so adapters list them. */
+  /** Chooses the instances that can get calls. Adapters also list those that are not ready, because a cluster has to find them. */
   #listed(listing: Listing): void {
     const { name } = this.#discovery;
     const problems = metadataProblems(name, listing);
     for (const problem of problems) if (!this.#reported.has(problem.message)) this.#settings.report(problem);
     this.#reported = new Set(problems.map(({ message }) => message));
-    // As kube-proxy does with terminating pods.
+    // If no instance is ready, use those that are stopping and still serve, as kube-proxy does with terminating pods.
     const { ready } = byReadiness(listing.some(isReady) ? listing : removedFrom(listing).serving);
     const none = () =>
       new DiscoveryError("UNAVAILABLE", `${name} lists no instance${whyNone(listing)}.`, { adapter: name });

@@ -5,7 +5,7 @@ export interface Hashed {
   /** From {@link hashOf}. */
   readonly hash: number;
   readonly weight: number;
-  /** Its text decides between equal hashes. */
+  /** If two members have the same hash, their ids decide between them, compared as strings. */
   readonly id: unknown;
 }
 

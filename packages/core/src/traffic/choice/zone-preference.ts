@@ -54,7 +54,7 @@ export class ZonePreference {
     if (excessMs > 0 && excessMs > this.#elsewhere(clock).usualMs) this.#pause(clock.now());
   }
 
-  /** Old trouble of other zones must not excuse this zone for ever. */
+  /** Forgets old failures and times of the other zones, which would otherwise hide a fault of this zone for ever. */
   #elsewhere(clock: Clock, hasNews = false): Elsewhere {
     const now = clock.now();
     if (now >= this.#farExpiresAt) this.#far = new Elsewhere();

@@ -31,7 +31,7 @@ export class ServiceRequest implements ResponseHandler {
   #attempt: PromiseWithResolvers<void> | undefined;
   /** The attempt as the balancer counts it. A balancer of the program may pass none. */
   #counted: Attempt | undefined;
-  /** That of the present attempt. */
+  /** Belongs to the present attempt. */
   #origin = "";
   #phase: Phase = "dispatching";
   /** The error of the last attempt, which the handler gets if no other follows. */
@@ -71,7 +71,7 @@ export class ServiceRequest implements ResponseHandler {
     return this.#attempt.promise;
   }
 
-  /** The balancer has no instance, or no further one. After any other end, this has no effect. */
+  /** Fails the request, because the balancer has no instance left for it. Does nothing if the request has ended. */
   gaveUp(thrown: unknown): void {
     if (!(thrown instanceof Verdict)) this.#fail(null, thrown);
     else if (thrown.mayRepeat) this.#fail(null, this.#error);

@@ -11,7 +11,7 @@ const TOGETHER_MS = 5_000;
 
 export const DEFAULT_GRACE_MS = 30_000;
 
-export interface PanicContext {
+export interface DoubtContext {
   /** Of the discovery. */
   readonly name: string;
   readonly clock: Clock;
@@ -22,8 +22,8 @@ export interface PanicContext {
 }
 
 /** Keeps the instances of a listing that has suddenly lost most of them, until they return or the grace time ends. */
-export class PanicThreshold {
-  readonly #context: PanicContext;
+export class DoubtedLosses {
+  readonly #context: DoubtContext;
   readonly #timer: DeadlineTimer;
   #latest: Listing = [];
   /** The ready instances of listings that were replaced lately, without those that a later one has outgrown. */
@@ -35,12 +35,12 @@ export class PanicThreshold {
   #lostAt = 0;
   #isHeld = false;
 
-  constructor(context: PanicContext) {
+  constructor(context: DoubtContext) {
     this.#context = context;
     this.#timer = new DeadlineTimer(context.clock, () => this.#publish());
   }
 
-  /** The discovery works, and has this listing. */
+  /** Takes a listing of a discovery that works, and publishes it with the doubted instances. */
   see(listing: Listing): void {
     const until = this.#context.clock.now() + this.#context.graceMs;
     if (this.#isHeld) for (const doubted of this.#doubted.values()) doubted.until = until;
@@ -50,7 +50,7 @@ export class PanicThreshold {
     this.#publish();
   }
 
-  /** The discovery fails, so instances cannot return. Their grace time begins again when it works. */
+  /** Keeps the doubted instances while the discovery fails, because they cannot return then. Their grace time begins again when it works. */
   hold(last: Listing): void {
     this.#isHeld = true;
     this.#latest = last;
