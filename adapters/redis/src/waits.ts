@@ -1,38 +1,27 @@
+import { setMaxListeners } from "node:events";
 import type { Clock } from "@rollcall/core";
-import { abortable } from "@rollcall/core/adapter";
+import { withTimeout } from "@rollcall/core/adapter";
 
 /** The waits of one connection. Each ends after its timeout, and all end when the connection is closed. */
 export class Waits {
   readonly #clock: Clock;
-  readonly #pending = new Set<(reason: Error) => void>();
-  #closed: Error | undefined;
+  readonly #open = new AbortController();
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    setMaxListeners(0, this.#open.signal);
   }
 
   /** @param act its signal aborts only if the wait is given up */
-  async within<T>(
+  within<T>(
     timeoutMs: number,
     act: (signal: AbortSignal) => Promise<T>,
     late = () => new Error(`no response within ${timeoutMs} ms`),
   ): Promise<T> {
-    if (this.#closed) throw this.#closed;
-    const abort = new AbortController();
-    const { signal } = abort;
-    const giveUp = (reason: Error) => abort.abort(reason);
-    const timer = this.#clock.schedule(timeoutMs, () => giveUp(late()));
-    this.#pending.add(giveUp);
-    try {
-      return await abortable(act(signal), signal);
-    } finally {
-      timer.cancel();
-      this.#pending.delete(giveUp);
-    }
+    return withTimeout({ clock: this.#clock, timeoutMs, signal: this.#open.signal, late }, act);
   }
 
   close(): void {
-    this.#closed = new Error("the discovery was disposed");
-    for (const giveUp of this.#pending) giveUp(this.#closed);
+    this.#open.abort(new Error("the discovery was disposed"));
   }
 }

@@ -1,5 +1,6 @@
 import { randomInt } from "node:crypto";
 import { type Clock, type Endpoint, formatEndpoint, sleep } from "@rollcall/core";
+import { RequestTimeout } from "@rollcall/core/adapter";
 import type { Transport } from "../net/exchange.js";
 import { decode, encodeQuery, type Question } from "../wire/message.js";
 import { causedBy, combined, QueryError, socketError } from "./failures.js";
@@ -133,13 +134,11 @@ export async function withDeadline<T>(
   signal: AbortSignal,
   act: (deadline: Deadline) => Promise<T>,
 ): Promise<T> {
-  const over = new AbortController();
-  const timer = clock.schedule(timeoutMs, () => over.abort(TIME_OVER));
+  const timeout = new RequestTimeout({ clock, timeoutMs, signal, late: () => TIME_OVER });
   try {
-    return await act({ signal: AbortSignal.any([signal, over.signal]), timeoutMs });
+    return await act({ signal: timeout.signal, timeoutMs });
   } finally {
-    timer.cancel();
-    over.abort();
+    timeout.abort(undefined);
   }
 }
 

@@ -1,9 +1,7 @@
-import { systemClock } from "@rollcall/core";
-import { abortable, scheduleTimeout } from "@rollcall/core/adapter";
-import { coded } from "../server/coded.js";
+import { abortable, RequestTimeout } from "@rollcall/core/adapter";
 import { toMysqlError } from "../server/failures.js";
 import type { Pool } from "../server/pool.js";
-import type { Requester } from "../server/requests.js";
+import { limitsOf, type Requester } from "../server/requests.js";
 import { Session } from "../server/session.js";
 import type { Connection } from "../server/sources.js";
 
@@ -54,20 +52,14 @@ export class LongRead {
    * driver takes none, and does not fail the statements of a connection that the adapter closes.
    */
   async #limited<Result>(parent: AbortSignal, act: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
-    const { clock = systemClock, timeoutMs } = this.#part;
-    const late = new AbortController();
-    const signal = AbortSignal.any([parent, late.signal]);
-    const timeOut = () => late.abort(coded("TIMEOUT", `No response within ${Math.round(timeoutMs)} ms`));
-    const timer = scheduleTimeout(clock, timeoutMs, timeOut);
+    using timeout = new RequestTimeout(limitsOf(this.#part, parent));
+    const { signal } = timeout;
     const startedAt = performance.now();
     try {
-      signal.throwIfAborted();
       return await act(signal);
     } catch (error) {
       this.end(signal.aborted ? startedAt : undefined);
       throw parent.aborted ? parent.reason : toMysqlError(error, this.#part, this.#pool.source.address);
-    } finally {
-      timer.cancel();
     }
   }
 }

@@ -1,6 +1,5 @@
-import { detached } from "@rollcall/core/adapter";
+import { detached, withTimeout } from "@rollcall/core/adapter";
 import type { Connection, Dialer } from "./login.js";
-import { limited } from "./sessions.js";
 
 /** For so long, an attempt goes on after its timeout. */
 const OVERTIME_MS = 30_000;
@@ -41,7 +40,8 @@ export class Attempts {
     });
     const adopt = (connection: Connection) => attempt.signal.aborted || this.#onLate(connection, clock.now());
     try {
-      return await limited(clock, connectTimeoutMs, signal, TIMEOUT, () => connecting, adopt);
+      const late = () => new Error(TIMEOUT);
+      return await withTimeout({ clock, timeoutMs: connectTimeoutMs, signal, late }, () => connecting, adopt);
     } catch (error) {
       if (signal.aborted) attempt.abort();
       if (Object(error).message !== TIMEOUT) throw error;

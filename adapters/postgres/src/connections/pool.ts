@@ -1,10 +1,11 @@
+import { withTimeout } from "@rollcall/core/adapter";
 import type { Server } from "../server/server.js";
 import type { Destination } from "../url/destination.js";
 import { Cancellations } from "./cancellations.js";
 import { Connections } from "./connections.js";
 import type { Dialer } from "./login.js";
 import type { Lane, Pipeline } from "./pipeline.js";
-import { limited, type Session, type Sessions } from "./sessions.js";
+import type { Session, Sessions } from "./sessions.js";
 
 /** For connections that are not `shared`. */
 interface OwnOptions {
@@ -46,7 +47,8 @@ export function sessionsTo(
         limit.addEventListener("abort", () => waiting.delete(resolve));
       });
     const timeoutMs = connectTimeoutMs * destination.hosts.length;
-    await limited(clock, timeoutMs, signal, "All connections stayed busy", wait, passTurn);
+    const late = () => new Error("All connections stayed busy");
+    await withTimeout({ clock, timeoutMs, signal, late }, wait, passTurn);
   };
   const passTurn = () => {
     const [next] = waiting;

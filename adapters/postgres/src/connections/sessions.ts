@@ -158,45 +158,6 @@ export function endSessions(sessions: Sessions): Promise<void> {
   return sessions.end();
 }
 
-/**
- * Rejects with `message` after a timeout, or with the reason of `parent`. Only then does the signal of `act` abort.
- *
- * @param onLate gets a result that comes after that
- */
-export function limited<T>(
-  clock: Clock,
-  timeoutMs: number,
-  parent: AbortSignal,
-  message: string,
-  act: (signal: AbortSignal) => Promise<T>,
-  onLate?: (result: T) => void,
-): Promise<T> {
-  return new Promise((resolve, reject) => {
-    parent.throwIfAborted();
-    const limit = new AbortController();
-    const fail = (reason: unknown) => {
-      finish();
-      reject(reason);
-    };
-    const giveUp = (reason: unknown) => {
-      fail(reason);
-      limit.abort(reason);
-    };
-    const onAbort = () => giveUp(parent.reason);
-    const timer = scheduleTimeout(clock, timeoutMs, () => giveUp(new Error(message)));
-    const finish = () => {
-      timer.cancel();
-      parent.removeEventListener("abort", onAbort);
-    };
-    parent.addEventListener("abort", onAbort);
-    act(limit.signal).then((result) => {
-      finish();
-      if (limit.signal.aborted) onLate?.(result);
-      else resolve(result);
-    }, fail);
-  });
-}
-
 /** Closes a connection without waiting for the server to close its side, which could take for ever. */
 export function hangUp(client: Client): void {
   void client.end();
