@@ -9,9 +9,9 @@ import { removedFrom } from "../listings/removal.js";
 import { openScope } from "../runtime/abort.js";
 import { after, type Clock } from "../runtime/clock.js";
 import { detached, onAbort } from "../runtime/detached.js";
+import { DoubtedLosses } from "./doubted-losses.js";
 import { metadataProblems } from "./metadata.js";
 import { oncePerOutage } from "./outage-reports.js";
-import { DoubtedLosses } from "./doubted-losses.js";
 import { byReadiness } from "./readiness.js";
 
 /** The instances that can get calls, at least one; or why there is none. */

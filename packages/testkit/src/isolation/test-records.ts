@@ -1,5 +1,6 @@
 import { randomBytes, randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
+import { wrapStore } from "@rollcall/core/internal";
 import type { RecordId, Store, StoredRecord } from "@rollcall/core/store";
 
 /**
@@ -36,7 +37,7 @@ export interface Journal {
 export function journaled(journal: Journal, store: Store): Store {
   const known = new Set<string>();
   return {
-    name: store.name,
+    ...wrapStore(store),
     async claim(ids, request) {
       const added = ids.map(serialized).filter((id) => !known.has(id));
       if (added.length > 0) {
@@ -50,12 +51,6 @@ export function journaled(journal: Journal, store: Store): Store {
       }
       return await store.claim(ids, request);
     },
-    commit: store.commit.bind(store),
-    due: store.due.bind(store),
-    keys: store.keys.bind(store),
-    ...(store.peek && { peek: store.peek.bind(store) }),
-    ...(store.read && { read: store.read.bind(store) }),
-    ...(store.collections && { collections: store.collections.bind(store) }),
   };
 }
 

@@ -1,4 +1,5 @@
 import { type Clock, DiscoveryError, sleep } from "@rollcall/core";
+import { wrapStore } from "@rollcall/core/internal";
 import type { RecordId, RecordWrite, Store, WriteResult } from "@rollcall/core/store";
 import { isTimeout } from "./failed-requests.js";
 import { isInternal } from "./identity/record-names.js";
@@ -31,9 +32,11 @@ export interface RepeatingStoreContext {
  */
 export function repeatingStore(store: Store, { clock, onRepeated, probed, stopped }: RepeatingStoreContext): Store {
   const { name } = store;
-  const [dueOfAll, peek, read] = [store.dueOfAll?.bind(store), store.peek?.bind(store), store.read?.bind(store)];
   const listing = { collection: probed.collection, from: probed.key, limit: 1 };
-  const lost = new LostRequests(clock, (signal) => peek?.([probed], { signal }) ?? store.keys(listing, { signal }));
+  const lost = new LostRequests(
+    clock,
+    (signal) => store.peek?.([probed], { signal }) ?? store.keys(listing, { signal }),
+  );
   stopped.addEventListener("abort", () => lost.stop());
 
   const send = <Result>(attempt: () => Promise<Result>, join: Join<Result>, ids?: readonly RecordId[]) =>
@@ -78,8 +81,15 @@ export function repeatingStore(store: Store, { clock, onRepeated, probed, stoppe
       );
     });
 
+  const reading = wrapStore(store, (method, methodName) => {
+    // A second snapshot would stay open.
+    if (methodName === "snapshot") return method;
+    const takesIds = methodName === "peek" || methodName === "read";
+    return (...args) => send(() => method(...args), joinReads, takesIds ? args[0] : undefined);
+  });
+
   return {
-    name,
+    ...reading,
     claim: (ids, request) => send(() => store.claim(ids, request), joinClaims, ids),
     commit(writes, request) {
       const join: typeof joinCommits = (first, second) => {
@@ -88,11 +98,6 @@ export function repeatingStore(store: Store, { clock, onRepeated, probed, stoppe
       };
       return send(() => store.commit(writes, request), join, writes);
     },
-    due: (query, request) => send(() => store.due(query, request), joinReads),
-    keys: (query, request) => send(() => store.keys(query, request), joinReads),
-    ...(dueOfAll && { dueOfAll: (queries, request) => send(() => dueOfAll(queries, request), joinReads) }),
-    ...(peek && { peek: (ids, request) => send(() => peek(ids, request), joinReads, ids) }),
-    ...(read && { read: (ids, request) => send(() => read(ids, request), joinReads, ids) }),
   };
 }
 

@@ -1,5 +1,5 @@
 import { isDiscoveryError } from "@rollcall/core";
-import { describeWithCauses, detached, isReadOnly } from "@rollcall/core/internal";
+import { describeWithCauses, detached, isReadOnly, wrapStore } from "@rollcall/core/internal";
 import {
   type ClaimRequest,
   defineStore,
@@ -397,15 +397,5 @@ export class StoreQueue {
 /** Adds timeouts and checks to a store, unless it comes from `defineStore` and has them already. */
 function guarded(store: Store, { clock }: Pick<ActorRuntimeContext, "clock">): Store {
   if ("timeoutMs" in store && Object.hasOwn(store, Symbol.asyncDispose)) return store;
-  return defineStore({
-    name: store.name,
-    clock,
-    claim: (ids, request) => store.claim(ids, request),
-    commit: (writes, request) => store.commit(writes, request),
-    due: (query, request) => store.due(query, request),
-    keys: (query, request) => store.keys(query, request),
-    dueOfAll: store.dueOfAll?.bind(store),
-    peek: store.peek?.bind(store),
-    read: store.read?.bind(store),
-  });
+  return defineStore({ ...wrapStore(store), clock });
 }
