@@ -115,10 +115,10 @@ export interface ConsulDiscoveryOptions extends AdapterOptions {
    */
   readonly consistency?: "consistent" | "default" | "stale";
   /**
-   * Whether to list only instances whose checks all pass, including the checks of their machine. With `false`,
-   * instances in the state warning are listed too, and critical instances have the metadata `ready: "false"`. Use
-   * `false` if a check passes only after the node has joined, because the first nodes would otherwise never find each
-   * other. Default `true`.
+   * Whether to list only instances whose checks all pass, including the checks of their machine. While no ready instance
+   * passes, instances in the state warning are listed too. With `false`, those are always listed, and critical instances
+   * have the metadata `ready: "false"`. Use `false` if a check is critical until the node has joined, because the first
+   * nodes would otherwise never find each other. Default `true`.
    */
   readonly passingOnly?: boolean;
   /**

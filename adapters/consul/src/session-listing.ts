@@ -1,6 +1,6 @@
 import type { Clock, InstanceLike } from "@rollcall/core";
 import { RecentRemovals, removed } from "@rollcall/core/adapter";
-import { createdAt, healthOf, latestFirst, readEntry } from "./health-entry.js";
+import { createdAt, healthOf, healthyAmong, latestFirst, readEntry } from "./health-entry.js";
 
 /** Turns the responses of one session into listings, and tells removals from lost data. */
 export class SessionListing {
@@ -21,12 +21,14 @@ export class SessionListing {
     this.#registrations = new Set(entries.map(createdAt));
     // After a restore, a blocking query returns with the next write, which shows old or repeated registrations.
     const isDeregistration = isContinuous && entries.every((entry) => before.has(createdAt(entry)));
+    const listed = new Set(this.#passingOnly ? healthyAmong(entries) : entries);
     const expired = new Set<InstanceLike>();
     const instances = entries.map((entry) => {
       const instance = readEntry(entry);
-      const health = this.#passingOnly ? healthOf(entry) : "passing";
-      if (health === "expired") expired.add(instance);
-      return health === "failing" ? removed(instance) : instance;
+      if (listed.has(entry)) return instance;
+      if (healthOf(entry) !== "expired") return removed(instance);
+      expired.add(instance);
+      return instance;
     });
     return this.#removals.follow(instances, isDeregistration).filter((instance) => !expired.has(instance));
   }

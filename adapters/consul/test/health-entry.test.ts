@@ -99,3 +99,13 @@ it("the ports of tagged addresses become metadata, except those that Consul adds
   const entry = { Node: { Node: "a" }, Service: { ID: "stock", Address: "10.0.0.7", Port: 8000, TaggedAddresses } };
   expect(Object(readEntry(entry)).metadata).toEqual({ "port-grpc": "9000" });
 });
+
+it("the named ports of a service become metadata", () => {
+  const Ports = [{ Name: "http", Port: 8000, Default: true }, { Name: "grpc", Port: 9000 }, { Port: 9001 }, null];
+  const { metadata } = Object(readEntry({ Service: { Address: "10.0.0.7", Port: 8000, Ports } }));
+  expect(metadata).toEqual({ "port-http": "8000", "port-grpc": "9000" });
+});
+
+it("a warning does not turn an expired check into a failed one", () => {
+  expect(healthOf({ Checks: [{ Status: "warning" }, { Status: "critical", Output: "TTL expired" }] })).toBe("expired");
+});

@@ -62,6 +62,33 @@ it.each([
   expect(ports()).toEqual([[1, 2], [1], [1, 2]]);
 });
 
+const checked = (port: number, states: string[], meta = {}) => ({
+  ...entry(port, { meta }),
+  Checks: states.map((Status) => ({ Status })),
+});
+
+it.each([
+  ["is left out beside a ready one that passes", [checked(2, ["passing"])], [2]],
+  ["is listed beside another one that warns", [checked(2, ["warning"])], [1, 2]],
+  ["is listed if the other one also has a critical check", [checked(2, ["warning", "critical"])], [1]],
+  ["is listed if the one that passes is not ready", [checked(2, ["passing"], { ready: "false" })], [1, 2]],
+  ["is listed if the one that passes has no port", [checked(0, ["passing"])], [1]],
+])("an instance whose check warns %s, in a watch and in a lookup", async (_, others, expected) => {
+  const response = answer([checked(1, ["passing", "warning"]), ...others], 5);
+  const { clock, discovery, ports } = open(({ options }) => (options.index === undefined ? response : never()));
+  const listing = await clock.settle(discovery.lookup());
+  await clock.advance(1);
+  expect([...ports(), listing.map(({ port }) => port)]).toEqual([expected, expected]);
+});
+
+it("an instance whose check warns leaves the listing when another one passes again", async () => {
+  const beside = (status: string) => [checked(1, ["warning"]), checked(2, [status])];
+  const answers = ["passing", "critical", "passing"].map((status, index) => answer(beside(status), 5 + index));
+  const { clock, ports } = open((_, number) => answers[number - 1] ?? never());
+  await clock.advance(1);
+  expect(ports()).toEqual([[2], [1], [2]]);
+});
+
 it("a query with a new index and the same instances is not a change", async () => {
   const { clock, ports } = open((_, number) => (number < 5 ? answer([entry(1)], number) : never()));
   await clock.advance(1);
