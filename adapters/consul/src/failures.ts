@@ -60,6 +60,9 @@ export function notConsul(body: unknown, asked: Asked): DiscoveryError {
   return failure(unreadable(JSON.stringify(body) ?? "nothing", asked), asked);
 }
 
+const RAISE_LIMIT =
+  "Each watched service keeps a connection, and by default an agent allows 200 from one address. Raise " +
+  "limits.http_max_conns_per_client in the agent's configuration.";
 const NO_LEADER = "has no leader. Check that most of Consul's servers run, and reach each other.";
 
 export function noLeader(asked: Asked): DiscoveryError {
@@ -104,7 +107,12 @@ function refused({ response }: Thrown, { server, what, needs, withToken, names }
       `${answered}: the agent requires TLS. Set ${names.url} to https:, and ${names.ca} if needed.`,
     ];
   }
-  if (status === 429) return ["UNAVAILABLE", `${answered}: the agent is at its rate or connection limit.`];
+  if (status === 429) {
+    const advice = /concurrent connections/i.test(detail)
+      ? `the agent is at its limit of connections. ${RAISE_LIMIT}`
+      : "the agent or a server is at its rate limit.";
+    return ["UNAVAILABLE", `${answered}: ${advice}`];
+  }
   if (status >= 500) return ["UNAVAILABLE", `${answered}. Check the servers' logs, and whether there is a leader.`];
   if (status === 404) {
     return ["INVALID_RESPONSE", `${answered}: this is not a Consul agent, or not its path. Check ${names.url}.`];
@@ -162,6 +170,11 @@ function unreachable(code: unknown, text: string, { server, what, names }: Asked
       ];
     }
     if (code === "ENOTFOUND") return ["UNAVAILABLE", `${failed}: the host does not exist. Check ${names.url}.`];
+    // An agent at its limit closes the connection without reading the request, so its status 429 often gets lost.
+    if (code === "ECONNRESET" || code === "EPIPE") {
+      const advice = `Check that the agent is running, and ${names.url}. If it runs, it may be at its limit of connections.`;
+      return ["UNAVAILABLE", `${failed}. ${advice} ${RAISE_LIMIT}`];
+    }
   }
   return ["UNAVAILABLE", `${failed}. Check that the agent is running, and ${names.url}.`];
 }

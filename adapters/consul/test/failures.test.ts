@@ -99,6 +99,15 @@ it.each([
   expect(error.message).toContain(said);
 });
 
+it.each([
+  ["refuses", refusal(429, "Your IP is issuing too many concurrent connections, please rate limit your calls")],
+  ["resets", network("ECONNRESET", "read ECONNRESET")],
+  ["closes", network("EPIPE", "write EPIPE")],
+])("the error names the limit of connections if the agent %s a connection", (_, thrown) => {
+  const message = expect.stringContaining("limits.http_max_conns_per_client");
+  expect(toConsulError(thrown, ASKED)).toMatchObject({ code: "UNAVAILABLE", retryable: true, message });
+});
+
 it("the error for a missing permission says that there was no token", () => {
   const error = toConsulError(refusal(403, "Permission denied"), { ...ASKED, withToken: false });
   expect(error.message).toContain("without a token");
