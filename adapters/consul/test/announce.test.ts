@@ -237,6 +237,17 @@ it("a withdrawal deregisters, waits until the servers have removed the instance,
   expect(client.calls).toHaveLength(calls);
 });
 
+it.each([
+  ["refuses", () => Promise.reject(refusal(403, "Permission denied"))],
+  ["does not respond to", never],
+])("a withdrawal succeeds in time if the agent %s the request that fails the check", async (_, respond) => {
+  const { agent, announce, withdrawn, isRegistered, client } = open();
+  const announcement = await announce();
+  agent.put = respond;
+  expect(await withdrawn(announcement, 1000)).toBeUndefined();
+  expect([client.of("put").length, isRegistered()]).toEqual([1, false]);
+});
+
 it("a withdrawal succeeds if the agent does not know the instance", async () => {
   const { agent, announce, withdrawn, forget } = open();
   const announcement = await announce();
@@ -278,7 +289,7 @@ it("a withdrawal waits for a pending registration and then removes the instance"
   forget();
   await clock.advance(5000); // the heartbeat finds that it is forgotten, and the registration sets out
   expect(await withdrawn(announcement)).toBeUndefined();
-  expect(methods().slice(-3)).toEqual(["register", "deregister", "health"]);
+  expect(methods().slice(-4)).toEqual(["register", "put", "deregister", "health"]);
   expect(client.cancelled.map(({ method }) => method)).not.toContain("register");
   await clock.advance(60_000);
   expect(isRegistered()).toBe(false);

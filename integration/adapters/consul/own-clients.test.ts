@@ -1,6 +1,8 @@
 /** What Consul's DNS and `?passing` show of an announced instance, with a token that has the policy of the README. */
 import { randomUUID } from "node:crypto";
 import { Resolver } from "node:dns/promises";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { type ConsulDiscoveryOptions, consulDiscovery } from "@rollcall/consul";
 import type { Listing } from "@rollcall/core";
 import { dnsDiscovery } from "@rollcall/dns";
@@ -120,6 +122,27 @@ describe.skipIf(!consul)("Consul's own clients", () => {
     await using discovery = consulDiscovery({ service: "orders", url: bare.url, token, timeoutMs: IN_TIME_MS });
     await (await discovery.announce(NOT_READY)).setReady?.(true);
     await expect.poll(() => new ConsulClient(bare.url, { token }).ids("orders")).toEqual([SELF.id]);
+  });
+
+  it("do not get a withdrawn instance that an agent without a token cannot remove, until it returns", async () => {
+    assert(consul);
+    const token = randomUUID();
+    await using bare = await ConsulServer.start(consul, { managementToken: token, lacksAgentToken: true });
+    const client = new ConsulClient(bare.url, { token });
+    await using listener = createServer((socket) => socket.end()).listen(0, "127.0.0.1");
+    await once(listener, "listening");
+    const self = { ...SELF, host: "127.0.0.1", port: (listener.address() as AddressInfo).port };
+    const withdrawAndReturn = async (check: "tcp" | "ttl") => {
+      await using discovery = consulDiscovery({ service: check, url: bare.url, token, check });
+      const announcement = await discovery.announce(self);
+      await expect(announcement[Symbol.asyncDispose]()).rejects.toThrow("acl.tokens.agent");
+      expect(await client.ids(check)).toEqual([]);
+      expect(await discovery.lookup()).toEqual([]);
+      const back = await discovery.announce(self);
+      await expect.poll(() => client.ids(check)).toEqual([SELF.id]);
+      await expect(back[Symbol.asyncDispose]()).rejects.toThrow();
+    };
+    await Promise.all([withdrawAndReturn("tcp"), withdrawAndReturn("ttl")]);
   });
 
   it("do not get an instance in maintenance after setReady(true)", async () => {
