@@ -85,6 +85,14 @@ it.each([
   expect(cluster.explain().joinAdvice).toMatch(advice);
 });
 
+it("a node that hears another one by mDNS and cannot connect to it is told to name the interface", async () => {
+  await using world = worldWith({ discovery: plugin({ name: "mdns(orders)", lookup: async () => [ABSENT] }) });
+  world.network.partition(["10.0.0.1"], [ABSENT.host]);
+  const { cluster } = await world.start({ host: "10.0.0.1" });
+  await world.clock.advance(60_000);
+  expect(cluster.explain().joinAdvice).toContain("{ interface: ");
+});
+
 it.each([2, 1])(
   "with minimumMembers %i, a lone node warns of a listing that comes two minutes late",
   async (minimum) => {
@@ -120,6 +128,18 @@ describe("a member", () => {
     world.clock.settle(Promise.all(all.map((host) => world.start({ host }))));
   const unreached = ({ warnings }: { warnings: string[] }) =>
     warnings.filter((line) => line.includes("have not joined"));
+
+  it.each([
+    ["mdns(orders)", true],
+    ["inventory", false],
+  ])("that cannot connect to an address of %s is told to name the interface: %s", async (name, isTold) => {
+    const addresses = [...hosts(2), ABSENT.host].map((host) => `${host}:7337`);
+    await using world = worldWith({ discovery: plugin({ name, lookup: async () => addresses }) });
+    world.network.partition(hosts(2), [ABSENT.host]);
+    const [first] = await startAt(world, hosts(2));
+    await world.clock.advance(120_000);
+    expect(first?.cluster.explain().unreached?.advice.includes("{ interface: ")).toBe(isTold);
+  });
 
   it("warns once after a minute if the ports between two machines are closed, until they open", async () => {
     await using world = worldWith(listing(hosts(4).map((host) => `${host}:7337`)));

@@ -57,7 +57,11 @@ export class JoinWarnings {
     const unreached = this.#unreached(join);
     if (unreached.length === 0) return undefined;
     const addresses = unreached.map(({ endpoint }) => endpoint);
-    return { addresses, message: this.#describe(join, unreached), advice: unreachedAdvice(unreached) };
+    return {
+      addresses,
+      message: this.#describe(join, unreached),
+      advice: unreachedAdvice(unreached, join.discovery?.name),
+    };
   }
 
   #checkAlone(): void {
@@ -93,7 +97,10 @@ export class JoinWarnings {
     if (!this.#vacant.areWarned(unreached)) {
       // Cover the addresses of a long listing that wait for their first attempt, too.
       this.#vacant.markWarned(this.#vacant.overdue(join, clock.now()));
-      const details = { join: this.#describe(join, unreached), advice: unreachedAdvice(unreached) };
+      const details = {
+        join: this.#describe(join, unreached),
+        advice: unreachedAdvice(unreached, join.discovery?.name),
+      };
       logger.warn(details, "listed addresses have not joined this cluster");
     }
     if (this.#vacant.hasUnwarned) this.#listingTimer.ringBy(clock.now() + CHECK_MS);
