@@ -24,10 +24,10 @@ export async function announce(
   options: CheckedOptions,
   network: Network,
   resolve: ResolveHost,
-  { signal, report }: SessionRequest,
+  { signal, report, wildcard }: SessionRequest,
 ): Promise<Registration> {
   const { clock = systemClock, random = systemRandom } = options;
-  const description = await describeInstance(self, options, { name, clock, signal, resolve });
+  const description = await describeInstance(self, options, { name, clock, signal, resolve, wildcard });
   signal.throwIfAborted();
 
   let ready = false;

@@ -2,7 +2,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { type Clock, DiscoveryError, type ServiceInstance, sleep } from "@rollcall/core";
-import type { InstanceDescription } from "./announce/own-records.js";
+import type { InstanceDescription, LinkAddresses } from "./announce/own-records.js";
 import { isLoopback, isWildcard, withoutZone } from "./dns/address.js";
 import { serviceType } from "./dns/names.js";
 import { writeTxt } from "./dns/txt.js";
@@ -24,6 +24,8 @@ export interface AnnounceContext {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   readonly resolve: ResolveHost;
+  /** The wildcard on which the instance listens, if its host is only one of its addresses. */
+  readonly wildcard: string | undefined;
 }
 
 /**
@@ -45,6 +47,7 @@ export async function describeInstance(
     port: self.port,
     txt: txtOf(self, host, context.name),
     addresses,
+    ...(context.wildcard !== undefined && { elsewhere: addressesFor(context.wildcard) }),
     scope: options.interfaces === undefined ? scopeOf(addresses) : "all",
     hostTtl: options.hostTtlMs / 1000,
     serviceTtl: options.serviceTtlMs / 1000,
@@ -60,11 +63,14 @@ async function locate(
   context: AnnounceContext,
 ): Promise<{ addresses: InstanceDescription["addresses"]; host?: string }> {
   if (isIP(withoutZone(host)) !== 0) {
-    if (!isWildcard(host)) return { addresses: [host] };
-    return { addresses: isIP(host) === 4 ? "interface-ipv4" : "interface" };
+    return { addresses: isWildcard(host) ? addressesFor(host) : [host] };
   }
   const addresses = (await resolved(host, context)).filter((address) => !isLoopback(address));
   return addresses.length > 0 ? { addresses } : { addresses: "interface", host };
+}
+
+function addressesFor(wildcard: string): LinkAddresses {
+  return isIP(wildcard) === 4 ? "interface-ipv4" : "interface";
 }
 
 async function resolved(host: string, { clock, signal, resolve }: AnnounceContext): Promise<readonly string[]> {

@@ -1,7 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { isReady } from "@rollcall/core/traffic";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { query } from "../src/dns/message.js";
 import { announced, NAME, SERVICE_TYPES, typesOf } from "./support/announced.js";
-import { Station } from "./support/medium.js";
+import { Medium, Station } from "./support/medium.js";
 import { TYPE } from "./support/records.js";
 import { World } from "./support/world.js";
 
@@ -209,5 +210,45 @@ describe("withdrawals", () => {
     await world.clock.advance(10_000);
     expect(world.sent("response", since)).toEqual([]);
     expect(browsing.last).toEqual([]);
+  });
+});
+
+describe("a machine in two networks", () => {
+  async function twoNetworks() {
+    const world = new World();
+    const second = new Medium({ clock: world.clock });
+    const machine = new Station([world.medium, "10.0.0.6", "10.0.0.7"], [second, "10.2.0.7"]);
+    const clients = [world.station("10.0.0.1"), new Station([second, "10.2.0.1"])].map((each) => world.browse(each));
+    return {
+      async announce(id: string, wildcard?: string) {
+        const announcing = world.discovery(machine).announce({ host: "10.0.0.7", port: 8080, id }, { wildcard });
+        const announcement = await world.clock.settle(announcing);
+        onTestFinished(() => announcement[Symbol.asyncDispose]());
+        return announcement;
+      },
+      async readyHosts() {
+        await world.clock.advance(3000);
+        return clients.map(({ last = [] }) => last.filter(isReady).map(({ host }) => host));
+      },
+    };
+  }
+
+  it.each([
+    ["all addresses", "0.0.0.0", "10.2.0.7"],
+    ["one address", undefined, "10.0.0.7"],
+  ])("gives each network an address on which a server on %s listens", async (_, wildcard, inSecond) => {
+    const { announce, readyHosts } = await twoNetworks();
+    expect((await announce("server", wildcard)).instance.host).toBe("10.0.0.7");
+    expect(await readyHosts()).toEqual([["10.0.0.7"], [inSecond]]);
+  });
+
+  it("keeps its address ready in both while either of two workers pauses", async () => {
+    const { announce, readyHosts } = await twoNetworks();
+    const workers = [await announce("10.0.0.7:8080:worker-1", "::"), await announce("10.0.0.7:8080:worker-2", "::")];
+    for (const worker of workers) {
+      await worker.setReady?.(false);
+      expect(await readyHosts()).toEqual([["10.0.0.7"], ["10.2.0.7"]]);
+      await worker.setReady?.(true);
+    }
   });
 });

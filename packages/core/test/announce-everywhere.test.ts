@@ -6,6 +6,7 @@ import {
   type Announcer,
   type DiscoveryError,
   debounce,
+  defineDiscovery,
   fallback,
   filter,
   merge,
@@ -169,4 +170,23 @@ describe("type of a combined discovery", () => {
     expectTypeOf(supervise(debounce(a, 10))).toExtend<Announcer>();
     expectTypeOf(supervise(plain)).not.toExtend<Announcer>();
   });
+});
+
+it.each([
+  [1, ["::"]],
+  [2, [undefined, undefined]],
+])("a merge of %i discoveries that announce gives them the wildcards %j", async (length, expected) => {
+  const wildcards: unknown[] = [];
+  const create = () =>
+    defineDiscovery({
+      name: "acme",
+      lookup: async () => [],
+      async announce(_, { wildcard }) {
+        wildcards.push(wildcard);
+        return { async withdraw() {} };
+      },
+    });
+  await using merged = merge(...Array.from({ length }, create));
+  await merged.announce({ host: "10.0.0.7", port: 8080 }, { wildcard: "::" });
+  expect(wildcards).toEqual(expected);
 });

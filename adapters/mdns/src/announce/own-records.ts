@@ -3,6 +3,9 @@ import type { AddressRecord, DnsRecord, NsecRecord, PtrRecord, SrvRecord, TxtRec
 import { hostNameFor, SERVICE_TYPES, toLabel } from "../dns/names.js";
 import type { Link } from "../net/network.js";
 
+/** The addresses of each interface, all or only IPv4. */
+export type LinkAddresses = "interface" | "interface-ipv4";
+
 /** What to announce, independent of interface and name conflicts. */
 export interface InstanceDescription {
   /** `_orders._tcp.local` */
@@ -11,8 +14,10 @@ export interface InstanceDescription {
   readonly label: string;
   readonly port: number;
   readonly txt: readonly Buffer[];
-  /** Addresses to publish, with zones; or those of each interface, all or only IPv4. */
-  readonly addresses: readonly string[] | "interface" | "interface-ipv4";
+  /** Addresses to publish, with zones. */
+  readonly addresses: readonly string[] | LinkAddresses;
+  /** Replaces `addresses` on the links that are in another network. Only for an instance that listens on all addresses. */
+  readonly elsewhere?: LinkAddresses;
   /** The links to announce on: a loopback address is of no use to other machines. */
   readonly scope: "all" | "loopback" | "network";
   /** TTL of SRV, A and AAAA records, in seconds. */
@@ -63,11 +68,16 @@ export function nsecFor(name: string, { unique, srv }: OwnRecords): NsecRecord {
   return { type: "NSEC", name, ttl: srv.ttl, flush: true, data: { nextDomain: name, rrtypes } };
 }
 
-function addressesOn(link: Link, { addresses, scope }: InstanceDescription): string[] {
+function addressesOn(link: Link, { addresses, elsewhere, scope }: InstanceDescription): string[] {
   if (scope !== "all" && link.isLoopback !== (scope === "loopback")) return [];
-  if (addresses === "interface") return [...link.addresses];
-  if (addresses === "interface-ipv4") return link.addresses.filter((address) => !address.includes(":"));
+  if (typeof addresses === "string") return addressesOf(link, addresses);
+  const isOtherNetwork = !link.isLoopback && !addresses.some((address) => link.isLocal(address));
+  if (elsewhere !== undefined && isOtherNetwork) return addressesOf(link, elsewhere);
   return addresses.filter((address) => isUsableOn(link, address)).map(withoutZone);
+}
+
+function addressesOf(link: Link, which: LinkAddresses): string[] {
+  return link.addresses.filter((address) => which === "interface" || !address.includes(":"));
 }
 
 /** A link-local IPv6 address is usable only on its own link. */

@@ -1,10 +1,15 @@
 import { type InstanceLike, type ServiceInstance, unreadable } from "@rollcall/core";
-import { isWorker } from "@rollcall/core/adapter";
 import { isLinkLocal, isLoopback } from "../dns/address.js";
 import { nameKey } from "../dns/names.js";
 import { readTxt } from "../dns/txt.js";
 import type { Link } from "../net/network.js";
 import type { FoundInstance } from "./service-cache.js";
+
+/**
+ * Ends the id of a worker of `node:cluster`. Core's `isWorker` also compares the address in the id with the listed one, and
+ * those differ if a client hears the worker in another network.
+ */
+const WORKER_ID = /:\d+:worker-\d+$/;
 
 /** The instances of one link. */
 export interface LinkView {
@@ -34,7 +39,7 @@ export function assemble(views: Iterable<LinkView>): InstanceLike[] {
   const byPlace = new Map<string, InstanceLike>();
   for (const { found, candidates } of byName.values()) {
     const instance = toInstance(found, candidates);
-    const place = instance && !isWorker(instance) ? `${instance.host} ${instance.port}` : found.name;
+    const place = instance && !WORKER_ID.test(instance.id ?? "") ? `${instance.host} ${instance.port}` : found.name;
     if (!byPlace.has(place)) byPlace.set(place, instance ?? unreadable(withoutAddress(found)));
   }
   return [...byPlace.values()];

@@ -102,6 +102,9 @@ export class Station implements Network {
   }
 }
 
+/** Each IPv4 network has a prefix of 16 bits. */
+const subnetOf = (address: string) => address.split(".", 2).join(".");
+
 class StationNetwork implements OpenNetwork {
   readonly ready: Promise<void>;
   readonly #ports: readonly Port[];
@@ -132,7 +135,7 @@ class StationNetwork implements OpenNetwork {
       get addresses() {
         return port.addresses;
       },
-      isLocal: (address) => address.startsWith("10.0."),
+      isLocal: (address) => port.addresses.some((own) => subnetOf(own) === subnetOf(address)),
       send: async (message, to) => {
         if (this.#links.get(index)?.link === link) {
           port.medium.say(message, { address: port.addresses[0] as string, port: PORT }, to);

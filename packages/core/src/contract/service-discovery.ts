@@ -41,6 +41,11 @@ export interface DiscoveryRequest {
    * again. An outage is reported once. Some adapters do not call it. Must not throw.
    */
   readonly onHealth?: ((isHealthy: boolean) => void) | undefined;
+  /**
+   * Only for `announce`: `0.0.0.0` or `::`, if the instance listens there and its host was chosen among the addresses of this
+   * machine. An adapter that announces on each network separately can then give each network an address that it reaches.
+   */
+  readonly wildcard?: string | undefined;
   /** @internal Set by the balancer, and not meant for plugins: also yield a listing if only its removals have changed. */
   readonly followsRemovals?: boolean | undefined;
 }
