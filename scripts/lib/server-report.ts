@@ -22,6 +22,7 @@ const NIGHTLY_SERVERS = [
   "nomad",
   "nats",
   "prometheus",
+  "spring",
   "traefik",
 ];
 

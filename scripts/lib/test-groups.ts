@@ -8,7 +8,7 @@ import { TIER_VARIABLE } from "./server-report.ts";
 
 /** The folders of `integration/adapters` whose tests need servers, and the servers that are fetched before them. */
 export const SUITES: Readonly<Record<string, readonly string[]>> = {
-  consul: ["consul", "traefik"],
+  consul: ["consul", "spring", "traefik"],
   dns: ["bind", "knot", "dnsmasq", "coredns"],
   etcd: ["etcd-old", "etcd-new", "etcdctl", "etcd-go-client"],
   http: ["nginx", "nomad"],

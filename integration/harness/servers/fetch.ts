@@ -15,6 +15,7 @@ import { findMoto } from "./http/moto.ts";
 import { findNginx } from "./http/nginx.ts";
 import { findNomad } from "./http/nomad.ts";
 import { findPrometheus } from "./http/prometheus.ts";
+import { findSpring } from "./http/spring.ts";
 import { findTraefik } from "./http/traefik.ts";
 import { findMariaDb, findMysql } from "./install/mysql.ts";
 import { findPorcupine } from "./install/porcupine.ts";
@@ -51,6 +52,7 @@ const SERVERS = {
   nomad: { find: findNomad, ...CONDA },
   traefik: { find: findTraefik, ...CONDA },
   moto: { find: findMoto, from: "PyPI" },
+  spring: { find: findSpring, from: "Maven Central", minutes: 2 },
   "nats-new": { find: () => findNats("new"), from: "Go modules", minutes: 1 },
   "etcd-new": { find: () => findEtcd("new"), from: "Go modules", minutes: 2 },
   "etcd-go-client": { find: findEtcdGoClient, from: "Go modules", minutes: 1 },
