@@ -104,6 +104,27 @@ describe("the address of a server", () => {
     },
   );
 
+  it.each([
+    [{}, {}, "::"],
+    [{}, { host: "auto" }, "::"],
+    [{}, { host: { interface: "eth0" } }, undefined],
+    [{}, { port: 31_080 }, undefined],
+    [{ host: "10.0.0.7" }, {}, undefined],
+  ])("with the hints %j and the options %j is announced with the wildcard %s", async (hints, options, wildcard) => {
+    const server = await onAllAddresses();
+    vi.spyOn(thisMachine, "addresses").mockReturnValue([{ address: "10.0.0.7", interface: "eth0", isInternal: false }]);
+    const announce = vi.fn(async (_: ServiceInstance, __: { wildcard?: string | undefined }) => ({
+      async withdraw() {},
+    }));
+    await using discovery = merge(
+      defineDiscovery({ name: "acme", lookup: async () => [], addressHints: () => hints, announce }),
+    );
+    await announceServer(server, discovery, options);
+    expect(announce.mock.calls.map(([self, request]) => [self.host, request.wildcard])).toEqual([
+      ["10.0.0.7", wildcard],
+    ]);
+  });
+
   it("is loopback on a machine without a network whose registry is there, unless the option has a condition", async () => {
     const [server, acme] = [await onAllAddresses(), registry({ registryHosts: ["127.0.0.1"] })];
     vi.spyOn(thisMachine, "addresses").mockReturnValue([]);
