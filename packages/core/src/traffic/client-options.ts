@@ -38,7 +38,7 @@ export const CLIENT_RULES: OptionRules<ClientOptions> = {
 /** Passes problems to `report`, or else emits process warnings. An error of `report` is a warning and stops nothing. */
 export function reporter(owner: string, report: ClientOptions["report"]): (problem: DiscoveryError) => void {
   const warn = (message: string) => emitWarning(`${owner}: ${message}`);
-  if (report === undefined) return (problem) => warn(`${problem.code}: ${problem.message}`);
+  if (report === undefined) return ({ code, message }) => warn(`${code}: ${message.replace(`${owner}: `, "")}`);
   return (problem) =>
     callSafely(
       () => report(problem),

@@ -424,6 +424,26 @@ describe("the stop of a worker", () => {
     await stopped;
   });
 
+  it.each([
+    ["closes its listener early if its registry has another worker", true],
+    ["keeps listening if only a static list beside its registry has its address", false],
+  ])("with merged discoveries %s", async (_, hasPeer) => {
+    const [server, acme] = [await listening(), registry()];
+    const { clock } = acme;
+    const address = { host: "127.0.0.1", port: portOf(server) };
+    acme.lookup = async () => (hasPeer ? [address] : []);
+    const merged = merge(acme.discovery, defineDiscovery({ name: "list", clock, lookup: async () => [address] }));
+    const announced = await announceServer(server, merged, {
+      clock,
+      host: address.host,
+      id: `127.0.0.1:${address.port}:worker-1`,
+    });
+    const stopped = announced.stop();
+    await clock.advance(1_000);
+    expect(server.listening).toBe(!hasPeer);
+    await clock.settle(stopped);
+  });
+
   it("ends with its last connection", async () => {
     const { acme, announced, idle } = await workerBeside();
     const stopped = announced.stop();
