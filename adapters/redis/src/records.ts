@@ -36,6 +36,23 @@ export function recordsOn(
   const get = async (keys: string[]) => (keys.length > 0 ? ((await send("MGET", keys)) as unknown[]) : []);
   /** The members that had a record or a tombstone at the last lookup, with their entries. */
   const known = new Map<string, InstanceLike>();
+  /** Those of them that have a tombstone. */
+  const withdrawn = new Set<string>();
+
+  /** If the other workers of an address expire later, that is a loss, and the stop of one worker must not explain it. */
+  const forgetWorkersOfLiveAddresses = () => {
+    if (withdrawn.size === 0) return;
+    const live = new Set(
+      known
+        .keys()
+        .filter((member) => !withdrawn.has(member))
+        .map(addressOf),
+    );
+    for (const member of withdrawn) {
+      if (live.has(addressOf(member))) known.delete(member);
+      if (!known.has(member)) withdrawn.delete(member);
+    }
+  };
 
   /** The members with their records, which are null if they have expired. */
   const read = async (named?: readonly string[]) => {
@@ -63,11 +80,15 @@ export function recordsOn(
     const tombstones = await get(missing.map(([member]) => tombstoneOf(member)));
     const keepsMissing = grace?.read();
     for (const [index, [member, last]] of missing.entries()) {
-      if (tombstones[index] !== null) listed.set(member, removed(addressOf(member)));
-      else if (keepsMissing && last) listed.set(member, last);
+      if (tombstones[index] !== null) {
+        withdrawn.add(member);
+        listed.set(member, removed(addressOf(member)));
+      } else if (keepsMissing && last) listed.set(member, last);
       else known.delete(member);
     }
     for (const [member, entry] of listed) known.set(member, entry);
+    for (const { member } of found) withdrawn.delete(member);
+    forgetWorkersOfLiveAddresses();
     return listed;
   }
 
