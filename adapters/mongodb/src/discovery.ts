@@ -122,12 +122,12 @@ export function discoveryOn(
     clock,
   });
   const recordsOf = (suffix: string) => documentsOf(connection, instances, service + suffix, ttlMs);
-  const lookup: AddressRecords["lookup"] = async ({ signal }) => {
+  const lookUpJointly = async (on: Connection, signal: AbortSignal) => {
     const createQueue = () => ({
       joint: new JointLookups<Listed>(JOINT_SERVICES),
       turns: new Semaphore(SHARED_CONNECTIONS),
     });
-    const { joint, turns } = queues.getOrInsertComputed(share?.current() ?? connection, createQueue);
+    const { joint, turns } = queues.getOrInsertComputed(on, createQueue);
     const found = await joint.lookUp(service, (work) =>
       instances.ask(signal, (requests) =>
         turns.take(signal, () => work((services) => listedByService(requests, services))),
@@ -149,7 +149,8 @@ export function discoveryOn(
       const collection = `the collection ${collectionPrefix}_instances of the database ${database}`;
       return `MongoDB at ${servers} for the service ${service}, in ${collection}`;
     },
-    lookup: (request) => share?.lookUp(() => lookup(request)) ?? lookup(request),
+    lookup: (request) =>
+      share?.lookUp(() => lookUpJointly(share.current(), request.signal)) ?? recordsOf("").lookup(request),
     registration(self) {
       share?.separate();
       return registrationByAddress(self, randomUUID(), recordsOf);

@@ -1,11 +1,11 @@
 import { type ConnectionShare, SharedConnections } from "@rollcall/core/adapter";
-import { Listener } from "../notifications.js";
-import type { CheckedOptions, PostgresDiscoveryOptions } from "../options.js";
-import { sessionsOf } from "./borrowed.js";
-import type { Connections } from "./connections.js";
-import type { Dialer } from "./login.js";
-import { sessionsTo } from "./pool.js";
-import { endSessions, type Sessions } from "./sessions.js";
+import { sessionsOf } from "./connections/borrowed.js";
+import type { Connections } from "./connections/connections.js";
+import type { Dialer } from "./connections/login.js";
+import { sessionsTo } from "./connections/pool.js";
+import { endSessions, type Sessions } from "./connections/sessions.js";
+import { Listener } from "./notifications.js";
+import type { CheckedOptions, PostgresDiscoveryOptions } from "./options.js";
 
 /** With the listener, and one more for an announcement, a process has four. */
 const SHARED_CONNECTIONS = 2;

@@ -158,7 +158,12 @@ describe.skipIf(!postgres)("a node on a PostgreSQL server that others run", asyn
     const result = outcome(discovery.lookup());
     const end =
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'ended' AND wait_event_type = 'Lock'";
-    await expect.poll(async () => (await admin.query(end)).rowCount).toBe(1);
+    // The lookup is sent again on a new connection, so each of its sessions is ended.
+    let hasEnded = false;
+    void result.then(() => {
+      hasEnded = true;
+    });
+    await expect.poll(() => admin.query(end).then(() => hasEnded)).toBe(true);
     expect(await result).toMatch(/^UNAVAILABLE.*A restart, a failover or an administrator/);
   });
 

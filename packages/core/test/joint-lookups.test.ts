@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { JointLookups, Semaphore } from "../src/adapter/index.js";
+import { abortable, JointLookups, Semaphore } from "../src/adapter/index.js";
 
 /** A database with one connection, whose requests end when the test says so. */
 function database(maxServices = 10) {
@@ -15,13 +15,17 @@ function database(maxServices = 10) {
         .map((name) => [name, [`${name}${at}`]] as [string, string[]]);
       requests.push({ services, end: (error) => (error ? reject(error) : resolve(new Map(found))) });
     });
+  const aborts = new Map<string, AbortController>();
+  const signalOf = (service: string) => aborts.getOrInsertComputed(service, () => new AbortController()).signal;
   const lookUp = (service: string) =>
-    joint.lookUp(service, (work) => connection.take(new AbortController().signal, () => work(read))).catch(String);
+    joint
+      .lookUp(service, (work) => connection.take(signalOf(service), () => abortable(work(read), signalOf(service))))
+      .catch(String);
   const respond = async (error?: Error) => {
     requests.at(-1)?.end(error);
     await setImmediate();
   };
-  return { lookUp, respond, asked: () => requests.map(({ services }) => services.join()) };
+  return { aborts, lookUp, respond, asked: () => requests.map(({ services }) => services.join()) };
 }
 
 it("one request serves all lookups that wait, and none gets a result from before its start", async () => {
@@ -47,4 +51,15 @@ it("a request reads no more services than its limit", async () => {
   for (let request = 0; request < 3; request++) await respond();
   await Promise.all(lookups);
   expect(asked()).toEqual(["a", "b,c", "d"]);
+});
+
+it("the others share a request again if the lookup that reads them is aborted, and its request never ends", async () => {
+  const { aborts, asked, lookUp, respond } = database();
+  const lookups = ["a", "b", "c", "d"].map(lookUp);
+  await respond();
+  aborts.get("b")?.abort();
+  await setImmediate();
+  expect(asked()).toEqual(["a", "b,c,d", "c,d"]);
+  await respond();
+  await Promise.all(lookups);
 });

@@ -91,6 +91,23 @@ it.for([
   expect(await share.lookUp(read).catch(({ message }) => message)).toBe(outcome);
 });
 
+it("lookups are not repeated while each new connection is closed, too", async () => {
+  const share = adapter().discovery("a");
+  const attemptsOf = async (fails: boolean) => {
+    let attempts = 0;
+    const read = async () => {
+      share.current();
+      attempts++;
+      if (fails) throw new Error("closed");
+    };
+    await Promise.allSettled([share.lookUp(read)]);
+    return attempts;
+  };
+  expect([await attemptsOf(true), await attemptsOf(true), await attemptsOf(false), await attemptsOf(true)]).toEqual([
+    4, 1, 1, 4,
+  ]);
+});
+
 it("an error of the shared connections names the discovery whose lookup has failed", async () => {
   const details = { adapter: "redis(orders)", retryable: true, cause: "cause" };
   const error = new DiscoveryError("MISCONFIGURED", "redis(orders): the function has failed.", details);

@@ -3,8 +3,6 @@ export type ReadServices<Found> = (services: readonly string[]) => Promise<Reado
 
 interface Waiting<Found> {
   readonly service: string;
-  /** Whether a request in flight reads it. */
-  isRead: boolean;
   found?: readonly Found[];
 }
 
@@ -29,7 +27,8 @@ export class JointLookups<Found> {
     service: string,
     inTurn: (work: (read: ReadServices<Found>) => Promise<readonly Found[]>) => Promise<readonly Found[]>,
   ): Promise<readonly Found[]> {
-    const own: Waiting<Found> = { service, isRead: false };
+    // A database returns the name as UTF-8, without a lone surrogate.
+    const own: Waiting<Found> = { service: service.toWellFormed() };
     this.#waiting.add(own);
     try {
       return await inTurn(async (read) => own.found ?? (await this.#read(own, read)));
@@ -40,15 +39,11 @@ export class JointLookups<Found> {
 
   async #read(own: Waiting<Found>, read: ReadServices<Found>): Promise<readonly Found[]> {
     this.#waiting.delete(own);
-    const others = this.#waiting.values().filter((each) => !each.isRead);
+    // Those that another request is reading are read again, because that request may hang or be aborted.
+    const others = this.#waiting.values().filter(({ found }) => found === undefined);
     const served = [own, ...others.take(this.#maxServices - 1)];
-    for (const each of served) each.isRead = true;
-    try {
-      const found = await read([...new Set(served.map(({ service }) => service))]);
-      for (const each of served) each.found = found.get(each.service) ?? [];
-      return found.get(own.service) ?? [];
-    } finally {
-      for (const each of served) each.isRead = each.found !== undefined;
-    }
+    const found = await read([...new Set(served.map(({ service }) => service))]);
+    for (const each of served) each.found = found.get(each.service) ?? [];
+    return found.get(own.service) ?? [];
   }
 }

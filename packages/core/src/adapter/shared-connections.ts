@@ -60,6 +60,8 @@ interface Entry<Connections> {
   readonly key: unknown;
   readonly connections: Connections;
   users: number;
+  /** Whether the repeats of a lookup have not helped. A proxy without a server closes each new connection, too. */
+  isDown?: boolean;
 }
 
 /** The connections that the discoveries of one adapter share. Create one for the whole module. */
@@ -93,12 +95,17 @@ export class SharedConnections<Connections> {
         isSeparate = own !== undefined;
       },
       async lookUp(read) {
-        for (let repeats = 0; ; repeats++) {
-          const mayRepeat = !isSeparate && repeats < MAX_REPEATS;
+        const repeats = isSeparate || entry?.isDown ? 0 : MAX_REPEATS;
+        for (let attempt = 0; ; attempt++) {
           try {
-            return await read();
+            const result = await read();
+            if (entry) entry.isDown = false;
+            return result;
           } catch (error) {
-            if (!mayRepeat || !rules.wasClosed?.(error)) throw withName(name, error);
+            if (!rules.wasClosed?.(error)) throw withName(name, error);
+            if (attempt < repeats) continue;
+            if (entry) entry.isDown = true;
+            throw withName(name, error);
           }
         }
       },
