@@ -2,9 +2,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterSystem } from "@rollcall/cluster";
 import { managementHandler } from "@rollcall/management";
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { findServer } from "../../../../scripts/lib/server-report.ts";
 import { freePort } from "../../../harness/ports.ts";
@@ -185,6 +186,29 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page", () =>
     expect(await verdictOf(page)).not.toContain("Critical");
     await page.context().setOffline(false);
     await expect.poll(() => verdictOf(page)).toContain(WELL);
+  });
+
+  it("asks again two seconds after a slow response", async () => {
+    const { page } = await mounted();
+    const slow = Promise.withResolvers<Route>();
+    await page.route("**/nodes?*", slow.resolve, { times: 1 });
+    const route = await slow.promise;
+    // The delay is the fault. It is shorter than the time after which the page sends a second request.
+    await delay(2_500);
+    await Promise.all([page.waitForEvent("requestfinished"), route.continue()]);
+    const respondedAt = performance.now();
+    await page.waitForRequest("**/nodes?*");
+    expect(performance.now() - respondedAt).toBeLessThan(6_000);
+  });
+
+  it("stops saying Live while its requests hang, before they time out", async () => {
+    const { page } = await mounted();
+    await page.route("**/nodes?*", () => {});
+    const freshness = page.locator("#freshness");
+    await expect.poll(() => freshness.innerText()).not.toMatch(/^Live/);
+    expect(await freshness.innerText()).toMatch(/^Waiting/);
+    expect(await page.title()).toBe("Not up to date – orders");
+    await screenshot(page, "waiting");
   });
 
   it("marks what it shows as old while it is paused or gets no response", async () => {

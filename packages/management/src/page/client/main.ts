@@ -21,7 +21,7 @@ let picture: Picture | undefined;
 let failure: Failure | undefined;
 let headline: string | undefined;
 
-const timer = new VisibleTimer(() => ask().then(() => failure === undefined && !picture?.hasWaited), INTERVAL_MS);
+const timer = new VisibleTimer(ask, INTERVAL_MS);
 const signIn = new SignIn(access, () => {
   timer.isPaused = false;
 });

@@ -21,8 +21,6 @@ export interface Picture {
   readonly keys: KeysReport | undefined;
   /** By the clock of the browser. */
   readonly receivedAt: number;
-  /** Whether the look was slow only because a few members did not respond, and not because it was much work. */
-  readonly hasWaited: boolean;
 }
 
 /** What a look needs of `Access`. */
@@ -44,12 +42,10 @@ export async function look(access: Reader): Promise<Picture> {
   let picture: Picture | undefined;
   let failure: unknown;
   const ask = async () => {
-    const [sentAt, hasOvertaken] = [performance.now(), open.size > 0];
+    const sentAt = performance.now();
     const report = await access.read<NodesReport>("nodes?keys=true", signal);
     lastMs = performance.now() - sentAt;
-    const silent = countSilent(report);
-    const hasWaited = (silent > 0 || hasOvertaken) && silent <= report.nodes.length / 2;
-    picture = { clusterReport: clusterReportOf(report), keys: report.keys, receivedAt: Date.now(), hasWaited };
+    picture = { clusterReport: clusterReportOf(report), keys: report.keys, receivedAt: Date.now() };
     const { isClient, status } = report.nodes[0]?.explanation ?? {};
     if (status === "up" || isClient) done.abort();
   };
@@ -66,10 +62,4 @@ export async function look(access: Reader): Promise<Picture> {
   if (picture !== undefined) return picture;
   lastMs = TIME_LIMIT_MS;
   throw failure;
-}
-
-/** The members for which the node may have waited. A member without a management says so at once. */
-function countSilent({ keys, nodes }: NodesReport): number {
-  const failed = new Set([...(keys?.missing ?? []), ...nodes.flatMap(({ error, node }) => (error ? node : []))]);
-  return failed.size - nodes.filter(({ error }) => error?.code === "NO_MANAGEMENT").length;
 }

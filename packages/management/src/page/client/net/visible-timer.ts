@@ -1,16 +1,15 @@
-/** A task may take at most this share of the time, because it costs the members something, too. */
-const SHARE = 0.2;
-
-/** Runs a task again and again, but only while the page is visible and not paused. */
+/**
+ * Runs a task again and again, but only while the page is visible and not paused. The pause after a slow run is no longer
+ * than usual, because responses are slow in an incident, when the operator needs them most.
+ */
 export class VisibleTimer {
-  readonly #task: () => Promise<boolean>;
+  readonly #task: () => Promise<void>;
   readonly #intervalMs: number;
   #timer: number | undefined;
   #isBusy = false;
   #isPaused = false;
 
-  /** @param task resolves with whether its duration shows what it has cost the members */
-  constructor(task: () => Promise<boolean>, intervalMs: number) {
+  constructor(task: () => Promise<void>, intervalMs: number) {
     this.#task = task;
     this.#intervalMs = intervalMs;
     document.addEventListener("visibilitychange", () => this.runNow());
@@ -37,14 +36,11 @@ export class VisibleTimer {
 
   async #run(): Promise<void> {
     this.#isBusy = true;
-    const startedAt = performance.now();
-    let hasCost = true;
     try {
-      hasCost = await this.#task();
+      await this.#task();
     } finally {
-      const tookMs = hasCost ? performance.now() - startedAt : 0;
       this.#isBusy = false;
-      this.#runIn(Math.max(this.#intervalMs, tookMs / SHARE));
+      this.#runIn(this.#intervalMs);
     }
   }
 }

@@ -5,8 +5,11 @@ import { clockTime, duration } from "../../../findings/text.js";
 import type { Picture } from "../net/look.js";
 import { byId } from "./dom.js";
 
-/** Reports arrive more often than this, unless the tab was hidden, the computer slept, or a request hangs. */
-const LIVE_MS = 15_000;
+/**
+ * The page pauses for 2 s, and the node waits up to 2 s for a silent member. So reports arrive more often than this, unless
+ * the tab was hidden, the computer slept, or a request hangs.
+ */
+const LIVE_MS = 6_000;
 
 export interface Freshness {
   readonly picture: Picture | undefined;
