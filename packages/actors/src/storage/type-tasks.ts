@@ -52,7 +52,7 @@ export class TypeTasks {
     });
   }
 
-  run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void {
+  run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: () => void): void {
     const { services, actorFailures, type } = this.#group;
     const { clock, logger } = services.node;
     const { name } = instance;

@@ -18,7 +18,15 @@ export const KEY_LISTS: readonly KeyList[] = [
   { list: "largest", title: "Largest state", figure: ({ value }) => size(value) },
 ];
 
-type Named = Pick<RepairReport, "alarm" | "key" | "type"> & { readonly send?: string };
+/** What a repair is about. `task` is the name of the task for which `alarm` stands. */
+type Named = Pick<RepairReport, "alarm" | "key" | "type"> & {
+  readonly send?: string;
+  readonly task?: string | undefined;
+};
+
+function alarmOrTask({ alarm, task }: Named): string {
+  return task === undefined ? `alarm "${alarm}"` : `task "${task}"`;
+}
 
 /** By the end of their routes. Those that cannot be undone have a warning. */
 export const REPAIRS: readonly { readonly path: string; readonly warning?: (named: Named) => string }[] = [
@@ -26,8 +34,8 @@ export const REPAIRS: readonly { readonly path: string; readonly warning?: (name
   { path: "fire-alarm" },
   {
     path: "delete-alarm",
-    warning: ({ alarm, key, type }) =>
-      `The alarm "${alarm}" of ${keyTitle(type, key)} will be deleted. This cannot be undone.`,
+    warning: (named) =>
+      `The ${alarmOrTask(named)} of ${keyTitle(named.type, named.key)} will be deleted. This cannot be undone.`,
   },
   { path: "deliver-send" },
   {
@@ -38,7 +46,7 @@ export const REPAIRS: readonly { readonly path: string; readonly warning?: (name
   {
     path: "erase",
     warning: ({ key, type }) =>
-      `The state, lists, receipts and alarms of ${keyTitle(type, key)} will be deleted, and its undelivered sends will be lost. This cannot be undone.`,
+      `The state, lists, receipts, alarms and tasks of ${keyTitle(type, key)} will be deleted, and its undelivered sends will be lost. This cannot be undone.`,
   },
 ];
 
@@ -48,15 +56,16 @@ function sendRepairText({ applied, key, repair, send, type }: SendRepairReport):
   return `The send "${send}" of ${title} ${repair === "dropSend" ? "is dropped" : "is queued for delivery"}.`;
 }
 
-export function repairText(report: RepairReport | SendRepairReport): string {
+export function repairText(report: (RepairReport | SendRepairReport) & Pick<Named, "task">): string {
   if ("send" in report) return sendRepairText(report);
-  const { alarm, applied, key, repair, type } = report;
+  const { applied, key, repair, task, type } = report;
   const title = keyTitle(type, key);
   if (repair === "restart")
     return `${title} ${applied ? "has stopped" : "did not run"}. Its next call or alarm loads it; a worker starts now.`;
   if (repair === "erase") return applied ? `${title} is erased.` : `${title} does not exist.`;
-  if (!applied) return `${title} has no alarm "${alarm}".`;
-  return `The alarm "${alarm}" of ${title} ${repair === "fireAlarm" ? "fires now" : "is deleted"}.`;
+  if (!applied) return `${title} has no ${alarmOrTask(report)}.`;
+  const begins = task === undefined ? "fires now" : "runs again";
+  return `The ${alarmOrTask(report)} of ${title} ${repair === "fireAlarm" ? begins : "is deleted"}.`;
 }
 
 const STATUS: Readonly<Record<EntityReport["status"], string>> = {

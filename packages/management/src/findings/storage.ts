@@ -5,6 +5,7 @@ import { firstFindings } from "./excerpts.js";
 import { about, findTroubles, keyTitle } from "./keys.js";
 import { checkAdvice } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
+import { sumTasks } from "./tasks.js";
 import { duration, enumerate } from "./text.js";
 
 /** What can be added up over several nodes. */
@@ -82,7 +83,11 @@ export function findAlarms({ reports }: ClusterReport): AlarmsSummary[] {
   );
   const types = Array.from(
     Map.groupBy(entries, ({ type }) => type),
-    ([type, known]) => ({ ...sumAlarms(type, known), overdueOn: addresses(known.filter(({ overdue }) => overdue)) }),
+    ([type, known]) => {
+      const tasks = known.flatMap(({ tasks }) => tasks ?? []);
+      const overdueOn = addresses(known.filter(({ overdue }) => overdue));
+      return { ...sumAlarms(type, known), overdueOn, tasks: tasks.length > 0 ? sumTasks(tasks) : undefined };
+    },
   );
   return types.sort((a, b) => b.overdueMs - a.overdueMs || (a.type < b.type ? -1 : 1));
 }
@@ -139,15 +144,18 @@ function identityFindings({ reports }: ClusterReport): Finding[] {
 }
 
 /** A notice, because the count stays. */
-function givenUp({ givenUp = 0, type }: AlarmsSummary): Finding[] {
+function givenUp({ givenUp = 0, tasks, type }: AlarmsSummary): Finding[] {
   if (givenUp === 0) return [];
+  const ofTasks = tasks?.givenUp ?? 0;
+  const which = ofTasks === 0 ? "Alarms" : ofTasks === givenUp ? "Tasks" : "Alarms and tasks";
+  const counts = [givenUp > ofTasks && count(givenUp - ofTasks, "alarm"), ofTasks > 0 && count(ofTasks, "task")];
   return [
     {
       code: "ALARMS_GIVEN_UP",
       severity: "notice",
-      what: `Alarms of ${excerpt(type)} have reached maxAlarmAttempts, and were deleted.`,
+      what: `${which} of ${excerpt(type)} have reached maxAlarmAttempts, and were deleted.`,
       todo: "The logs name their keys. Correct onAlarm or onTask, and set them again if they are still needed.",
-      more: `${count(givenUp, "alarm")} since the nodes started.`,
+      more: `${counts.filter(Boolean).join(" and ")} since the nodes started.`,
     },
   ];
 }
@@ -211,20 +219,20 @@ function failing({ failsOn, name, problem }: StoreSummary): RelatedFinding[] {
   ];
 }
 
-function interrupted({ interrupted = [], type }: AlarmsSummary): Finding[] {
+function interrupted({ interrupted = [], tasks, type }: AlarmsSummary): Finding[] {
   return interrupted
     .toSorted((one, other) => other.interruptions - one.interruptions)
     .map(({ interruptions, key }) => ({
       code: "ALARM_INTERRUPTED",
       severity: "warning",
-      what: `An alarm of ${keyTitle(type, key)} may be what ends its nodes.`,
+      what: `An alarm${tasks ? " or task" : ""} of ${keyTitle(type, key)} may be what ends its nodes.`,
       todo: "Correct onAlarm or onTask, or add --delete-alarm NAME to this command. Until then it fires again, ever later.",
       more: `Its process has ended during ${interruptions} or more attempts in a row, or they hung and were given up.`,
       ...about(type, key),
     }));
 }
 
-function overdue({ failed, overdue, overdueKey, overdueMs, overdueOn, type }: AlarmsSummary): RelatedFinding {
+function overdue({ failed, overdue, overdueKey, overdueMs, overdueOn, tasks, type }: AlarmsSummary): RelatedFinding {
   const failures =
     failed === 0 ? "" : ` ${count(failed, "attempt has", "attempts have")} failed since the nodes started.`;
   const earliest = overdueKey === undefined ? "" : `, the longest of them ${keyTitle(type, overdueKey)}`;
@@ -232,7 +240,7 @@ function overdue({ failed, overdue, overdueKey, overdueMs, overdueOn, type }: Al
     code: "ALARMS_OVERDUE",
     severity: "warning",
     follows: ["the store"],
-    what: `Alarms of ${excerpt(type)} are overdue on ${enumerate(overdueOn)}.`,
+    what: `Alarms${tasks ? " or tasks" : ""} of ${excerpt(type)} are overdue on ${enumerate(overdueOn)}.`,
     todo: "Find out whether onAlarm or onTask throws, onAlarm is slow, or the store fails. The alarms are kept, and fire later.",
     more: `${count(overdue, "actor waits", "actors wait")}, for up to ${duration(overdueMs)}${earliest}.${failures}`,
     ...(overdueKey !== undefined && about(type, overdueKey)),

@@ -25,12 +25,8 @@ export interface RunningTaskContext {
   /** Called when the task's signal aborts while the task is still running. */
   readonly onAbort: () => void;
   readonly onFailure: (error: unknown) => void;
-  /**
-   * Called when the run has ended, unless its instance has failed.
-   *
-   * @param isDone whether `onTask` has returned without an error, and without being aborted
-   */
-  readonly onEnd: (isDone: boolean) => void;
+  /** Called when the run has ended, unless its instance has failed. */
+  readonly onEnd: () => void;
 }
 
 /**
@@ -137,7 +133,7 @@ export class RunningTask implements TaskInProgress {
       instance.contents.putAlarm(name, undefined);
     } else this.#store(undefined);
     instance.taskEnded(this.#scope);
-    onEnd(!wasAborted && thrown === undefined);
+    onEnd();
     if (this.#hasStoppedItself && thrown === undefined) return "finished";
     return wasAborted ? "aborted" : thrown === undefined ? "finished" : "failed";
   }

@@ -62,7 +62,7 @@ export interface TypeAlarmsContext {
     holdForMove(instance: AlarmedInstance, onRelease: () => void): void;
     gaveUp(): void;
     explain(): AlarmsExplanation["tasks"];
-    run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: (isDone: boolean) => void): void;
+    run(instance: AlarmedInstance, actor: object, begun: NamedAlarm, onEnd: () => void): void;
   };
   /** Converts a key in the store to the name of its actor. */
   readonly nameOf: (key: string) => string;
@@ -408,8 +408,7 @@ export class TypeAlarms {
     });
   }
 
-  #taskEnded(instance: AlarmedInstance, isDone: boolean): void {
-    if (isDone) this.#fired++;
+  #taskEnded(instance: AlarmedInstance): void {
     this.#clearSuspicion(instance.name);
     this.#reviewTrouble(instance);
     this.changed(instance);
@@ -458,7 +457,7 @@ export class TypeAlarms {
           // Check again whether the task has to wait for a move, which may have become due while the attempt was
           // stored.
           this.#holdTasksForMove(running);
-          tasks.run(running, actor, begun, (isDone) => this.#taskEnded(running, isDone));
+          tasks.run(running, actor, begun, () => this.#taskEnded(running));
         };
         const firing = inScope(scope, () => running.alarms.fire(actor as AlarmHook, report, running.attempts, runTask));
         const fired = await firing.finally(() => this.#slow.ended(name));
@@ -470,7 +469,7 @@ export class TypeAlarms {
       },
       succeed: (fired) => {
         if (fired !== undefined) {
-          this.#fired++;
+          if (taskOfAlarm(fired as string) === undefined) this.#fired++;
           this.#clearSuspicion(name);
         }
         if (instance !== undefined) this.#reviewTrouble(instance);

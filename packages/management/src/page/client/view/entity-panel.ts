@@ -46,13 +46,13 @@ export class EntityPanel {
     const field = (id: string) => byId<HTMLInputElement>(id);
     document.addEventListener("click", ({ target }) => {
       const button = (target as Element).closest("button");
-      const { alarm, entity: key, repair, send, type } = button?.dataset ?? {};
+      const { alarm, entity: key, repair, send, task, type } = button?.dataset ?? {};
       if (type !== undefined && key !== undefined) return this.#open({ type, key });
       if (button === null || this.#visit === undefined) return;
       if (button.id === "entity-values") this.#showValues(this.#visit);
       else if (repair !== undefined) {
         const part = { ...(alarm !== undefined && { alarm }), ...(send !== undefined && { send }) };
-        this.#repair(this.#visit, repair, part, button.textContent);
+        this.#repair(this.#visit, repair, part, button.textContent, task);
       }
     });
     byId("look-up").addEventListener("submit", (event) => {
@@ -131,10 +131,13 @@ export class EntityPanel {
     void action();
   }
 
-  /** @param label of the button, which names the repair if its failure is shown outside the dialog */
-  #repair(visit: Visit, path: string, part: { alarm?: string; send?: string }, label: string): void {
+  /**
+   * @param label of the button, which names the repair if its failure is shown outside the dialog
+   * @param task the name of the task for which the alarm stands
+   */
+  #repair(visit: Visit, path: string, part: { alarm?: string; send?: string }, label: string, task?: string): void {
     const body = { ...visit.named, ...part };
-    const warning = REPAIRS.find((each) => each.path === path)?.warning?.(body);
+    const warning = REPAIRS.find((each) => each.path === path)?.warning?.({ ...body, task });
     if (warning !== undefined && !confirm(warning)) return;
     const action = async (newToken?: string) => {
       this.#say(ASKING);
@@ -152,8 +155,9 @@ export class EntityPanel {
         if (isAwaited) this.#sayFailure(result.error, text);
         else showLateOutcome(`${label}, ${keyTitle(body.type, body.key)}: `, bad(text));
       } else {
-        if (isAwaited) this.#say(repairText(result.report));
-        else showLateOutcome(repairText(result.report));
+        const text = repairText({ ...result.report, task });
+        if (isAwaited) this.#say(text);
+        else showLateOutcome(text);
         if (visit === this.#visit) update(byId("entity-json"));
       }
       // A refresh that is under way may have read the facts before the repair.
@@ -218,7 +222,11 @@ function factsView(report: EntityReport): HTMLElement {
     );
   const alarms = report.alarms.map((alarm) => {
     const button = (path: string, text: string) =>
-      element("button", { type: "button", "data-repair": path, "data-alarm": alarm.name }, text);
+      element(
+        "button",
+        { type: "button", "data-repair": path, "data-alarm": alarm.name, "data-task": alarm.task?.name },
+        text,
+      );
     const buttons = element(
       "span",
       { class: "actions" },
