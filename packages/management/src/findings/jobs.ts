@@ -2,12 +2,18 @@ import type { ScheduleExplanation } from "@rollcall/cluster/internal";
 import { addressOf, count, excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
 import type { ClusterReport, Finding } from "./cluster-report.js";
 import { firstFindings } from "./excerpts.js";
+import { pastOf } from "./history.js";
+import { serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
+import { outageOf } from "./recovery.js";
 import { jobsOf } from "./reported.js";
 import { clockTime, duration } from "./text.js";
 
 /** Follows the time of the next run while no known node has the job. */
 export const IF_OWNED = ", if a node has the job by then";
+
+/** A job resumes within this time after a fault has ended, and then finds the run that has no result. In milliseconds. */
+const RESUME_MS = 30_000;
 
 /** A job as all members report it. */
 export interface JobSummary extends ScheduleExplanation {
@@ -37,7 +43,7 @@ export function jobFindings(clusterReport: ClusterReport): Finding[] {
   const troubled = findJobs(clusterReport).filter(hasTrouble);
   const findings = troubled.map((job) => {
     if (job.here?.storeProblem !== undefined) return withoutStore(job);
-    return job.here?.isOverdue ? overdue(job) : job.here?.missedSince ? missed(job) : failing(job);
+    return job.here?.isOverdue ? overdue(job) : job.here?.missedSince ? missed(job) : failing(job, clusterReport);
   });
   return firstFindings(findings, "More jobs fail or are overdue.", "The metrics rollcall_job_* name them.");
 }
@@ -73,7 +79,7 @@ function missed({ here, name }: JobSummary): Finding {
   };
 }
 
-function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
+function failing({ lastResult, name, nextRun, runsOn }: JobSummary, clusterReport: ClusterReport): Finding {
   const { endedAt = "", error, failures = 0, outcome } = lastResult ?? {};
   const inRow = failures > 1 ? `${count(failures, "run")} in a row have not succeeded. ` : "";
   const condition = runsOn === undefined ? IF_OWNED : "";
@@ -82,10 +88,14 @@ function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
       ? "No further run is due."
       : `The next run is at ${clockTime(Date.parse(nextRun))}${condition}.`;
   if (outcome === "lost") {
+    const server = unavailableAround(Date.parse(endedAt), clusterReport);
+    const cause = server
+      ? ` by an outage of ${server}`
+      : ": its node crashed, left, was suspended, or could not use its store";
     return {
       code: "JOB_INTERRUPTED",
       severity: "warning",
-      what: `The last run of the job ${excerpt(name)} was cut short: its node crashed, or left before the run ended.`,
+      what: `The last run of the job ${excerpt(name)} was cut short${cause}.`,
       todo: 'Check how far the run came. runNow() starts another one, and guarantee: "at-least-once" does so by itself.',
       more: `Noticed at ${clockTime(Date.parse(endedAt))}. ${inRow}${next}`,
     };
@@ -98,4 +108,19 @@ function failing({ lastResult, name, nextRun, runsOn }: JobSummary): Finding {
     todo: `Correct the cause; the log says where the error was thrown.${runsOn ? ` The job is on ${runsOn} now.` : ""}`,
     more: `${why}${inRow}${next}`,
   };
+}
+
+/**
+ * The server of the backend, if its outage explains a run that was found lost at this time. The result of a run does not say
+ * why it was lost. So if a member has gone meanwhile, either can be the cause, and this function names none.
+ */
+function unavailableAround(noticedAt: number, { reports }: ClusterReport): string | undefined {
+  const changes = reports.flatMap(pastOf);
+  const witness = reports.find((report) => {
+    const outage = outageOf(report);
+    if (outage === undefined || noticedAt < outage.beganAt || noticedAt > outage.endedAt + RESUME_MS) return false;
+    const meanwhile = changes.filter(({ at }) => at > outage.beganAt - RESUME_MS && at <= noticedAt);
+    return !meanwhile.some(({ change }) => change === "down" || change === "leaving" || change === "unreachable");
+  });
+  return witness && serverOf(witness.explanation?.backend?.name, "database");
 }

@@ -1,11 +1,11 @@
-/** One node on PostgreSQL with a version, singletons and entities, which it keeps calling: `backend-node.ts SETUP`. */
+/** One node on a database with a version, singletons and entities, which it keeps calling: `backend-node.ts SETUP`. */
 
 import { ClusterSystem } from "@rollcall/cluster";
 import { DistributedActor } from "@rollcall/cluster/actors";
 import { gracefulShutdown } from "@rollcall/cluster/shutdown";
 import { entities } from "@rollcall/entities";
 import { managementServer } from "@rollcall/management";
-import { postgresBackend } from "@rollcall/postgres";
+import { schedule } from "@rollcall/schedule";
 import { readSetup } from "../../../../harness/processes/parent.ts";
 import { type BackendSetup, TOKEN } from "../support/node.ts";
 
@@ -19,9 +19,17 @@ class Counter extends DistributedActor.with("add", "audit") {
   }
 }
 
-const { httpPort, url } = readSetup<BackendSetup>();
+/** Loads only the driver that the node needs. */
+async function backendAt(url: string) {
+  if (url.startsWith("mysql:")) return (await import("@rollcall/mysql")).mysqlBackend({ url });
+  if (url.startsWith("mongodb:")) return (await import("@rollcall/mongodb")).mongodbBackend({ url });
+  return (await import("@rollcall/postgres")).postgresBackend({ url });
+}
+
+const { hasJob, httpPort, url } = readSetup<BackendSetup>();
+const backend = await backendAt(url);
 const system = await ClusterSystem.start("shop", (settings) => {
-  settings.backend = postgresBackend({ url });
+  settings.backend = backend;
   Object.assign(settings.node, { host: "127.0.0.1", port: 0, version: "2027.01.09-4f2a9c1" });
 });
 gracefulShutdown(system, { drainMs: 0 });
@@ -29,6 +37,7 @@ for (const name of ["invoices", "reconciliation"]) system.singleton.host(name, c
 const carts = entities(system).host("shoppingcart", { actor: Counter, store: true });
 await managementServer(system, { port: httpPort, token: TOKEN });
 await system.cluster.joined();
+if (hasJob) await schedule(system, "export", "0 0 29 2 *", () => new Promise(() => {}), { store: true }).runNow();
 console.log("up");
 
 /** The page reports these failures. */

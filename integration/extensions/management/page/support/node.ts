@@ -9,7 +9,9 @@ export interface NodeSetup {
 }
 
 export interface BackendSetup {
-  /** Of PostgreSQL. */
+  /** Of PostgreSQL, MySQL or MongoDB. */
   readonly url: string;
+  /** Whether the node begins a run of a job, which does not end. */
+  readonly hasJob?: boolean;
   readonly httpPort: number;
 }
