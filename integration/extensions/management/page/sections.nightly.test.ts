@@ -218,16 +218,25 @@ describe.skipIf(cannotRun)("the page of a node without actors", () => {
     expect(text).toContain("Check that the SQLite file");
   });
 
-  it("asks for the file of a static list, and for no credentials", async ({ onTestFinished }) => {
-    const options = (folder: string) => {
-      const list = join(folder, "nodes.json");
-      writeFileSync(list, JSON.stringify([nodeAt(1), nodeAt(2)]));
-      return { registry: { list }, isIdle: true };
-    };
-    const { folder, page } = await start(2, options, onTestFinished);
-    rmSync(join(folder, "nodes.json"));
-    await says(page, "DISCOVERY_FAILING");
-    expect(await verdict(page)).toContain("Check that the file with the list exists");
-    expect(await verdict(page)).not.toContain("credentials");
-  });
+  it.for([
+    ["is missing", (file: string) => rmSync(file), /nodes\.json does not exist/],
+    ["has broken JSON", (file: string) => writeFileSync(file, '["10.0.0.1:7337" "'), /nodes\.json is not usable.*JSON/],
+  ] as const)(
+    "has the cause in its advice if the file of a static list %s",
+    async ([, damage, cause], { onTestFinished }) => {
+      const options = (folder: string) => {
+        const list = join(folder, "nodes.json");
+        writeFileSync(list, JSON.stringify([nodeAt(1), nodeAt(2)]));
+        return { registry: { list }, isIdle: true };
+      };
+      const { folder, page } = await start(2, options, onTestFinished);
+      damage(join(folder, "nodes.json"));
+      await says(page, "DISCOVERY_FAILING");
+      await hold(page, "static-list");
+      expect(await finding(page, "DISCOVERY_FAILING").locator("p", { hasText: "What to do" }).innerText()).toMatch(
+        cause,
+      );
+      expect(await verdict(page)).not.toMatch(/credentials|Check that the file/);
+    },
+  );
 });

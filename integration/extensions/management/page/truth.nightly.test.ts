@@ -211,6 +211,23 @@ describe.skipIf(nginx === undefined || chromium === undefined)("the page", () =>
     await screenshot(page, "waiting");
   });
 
+  it("says that its own node is starting after a restart, and not that the cluster is in a critical state", async () => {
+    const cluster = await BalancedCluster.start(3, onEnd);
+    const { page } = await open(`http://127.0.0.1:${cluster.setups[2]?.httpPort}/cluster/`);
+    await cluster.stop(2, "SIGKILL");
+    await expect.poll(() => verdictOf(page)).toContain("This page has had no response");
+    // The members accept connections and do not respond, so the start lasts until the page has shown it.
+    for (const place of [0, 1]) cluster.signal(place, "SIGSTOP");
+    const started = cluster.startNode(2);
+    await expect.poll(() => verdictOf(page)).not.toContain("This page has had no response");
+    await screenshot(page, "starting");
+    expect.soft(await verdictOf(page)).toContain(`${cluster.address(2)} is starting`);
+    expect.soft(await verdictOf(page)).not.toMatch(/Critical|is well/);
+    for (const place of [0, 1]) cluster.signal(place, "SIGCONT");
+    await started;
+    await settled(page, 3);
+  });
+
   it("marks what it shows as old while it is paused or gets no response", async () => {
     const { close, page } = await mounted();
     const old = page.getByText(/^Not up to date: this is the state of \d\d:\d\d:\d\d\.$/);

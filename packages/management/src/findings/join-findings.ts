@@ -4,7 +4,7 @@ import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import { recentlyLost } from "./losses.js";
-import { checkAdvice, serverOf } from "./mechanisms.js";
+import { checkAdvice, discoveryAdvice, serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
 import { wasInOutage } from "./recovery.js";
@@ -16,6 +16,8 @@ const START_MS = 30_000;
 const NEXT_ATTEMPT_MS = 40_000;
 
 const JOIN_FAILURES: readonly string[] = ["REJECTED", "UNREACHABLE", "DISCOVERY_FAILING"];
+/** These do not pass by themselves. Listed nodes that do not respond may be starting, too. */
+const START_FAULTS: readonly string[] = ["REJECTED", "DISCOVERY_FAILING", "NO_DISCOVERY"];
 
 /** If the node that reports is no member any more, its view of the others is outdated, and this is the only finding. */
 export function ownEnd(clusterReport: ClusterReport): Finding | undefined {
@@ -37,7 +39,9 @@ export function joinFindings(clusterReport: ClusterReport): Finding[] {
   return [
     ...own,
     ...leaderless(clusterReport),
-    ...others.flatMap((report) => notUp(report, isStarting(report) ? "notice" : "warning")),
+    ...others.flatMap(
+      (report) => starting(report, "notice") ?? notUp(report, isStarting(report) ? "notice" : "warning"),
+    ),
     ...(cause === "REJECTED" ? [] : refused(clusterReport)),
     ...(cause === undefined ? unreached(clusterReport) : []),
   ];
@@ -51,7 +55,7 @@ export function registryFindings(clusterReport: ClusterReport): Finding[] {
 }
 
 function ownFindings(self: NodeReport | undefined): Finding[] {
-  return self === undefined ? [] : [...notUp(self, "critical"), ...alone(self)];
+  return self === undefined ? [] : [...(starting(self, "warning") ?? notUp(self, "critical")), ...alone(self)];
 }
 
 /** A program can take long to load before its node joins, so the age of the process says too little. */
@@ -59,13 +63,29 @@ function isStarting(report: NodeReport): boolean {
   return (report.uptimeMs ?? 0) < START_MS || changesOf(report).every(({ agoMs }) => agoMs < START_MS);
 }
 
+/**
+ * Undefined unless the node has just started, and has met nothing that an operator has to correct.
+ *
+ * @param severity a warning for the node that reports, because it cannot say yet that the cluster is well
+ */
+function starting(report: NodeReport, severity: Finding["severity"]): Finding[] | undefined {
+  if (report.explanation === undefined || !isStarting(report)) return undefined;
+  const { downing, join, situation, status } = report.explanation;
+  const hasFault = START_FAULTS.includes(join.situation.code) || downing.record?.problem !== undefined;
+  if (status !== "joining" || hasFault) return undefined;
+  const what = `${addressOf(report.node)} is starting, and is not up yet.`;
+  const more = situation.code === "NOBODY_FOUND" ? join.situation.message : sentence(situation.message);
+  return [{ code: "NODE_NOT_UP", severity, what, todo: "Wait a moment.", more }];
+}
+
 /** The node's own advice considers its settings. */
 function adviceOn({ join, joinAdvice }: NonNullable<NodeReport["explanation"]>): [why: string, todo: string] {
-  const { endpoints, situation } = join;
+  const { discovery, endpoints, situation } = join;
   const responds =
     endpoints.some(({ lastCode }) => lastCode) && !endpoints.some(({ lastCode }) => lastCode?.startsWith("CONNECT_"));
   const [why, todo] = situation.code === "UNREACHABLE" && responds ? HANDSHAKE_ADVICE : JOIN_ADVICE[situation.code];
-  return [why, joinAdvice ? sentence(joinAdvice) : todo];
+  if (joinAdvice) return [why, sentence(joinAdvice)];
+  return [why, situation.code === "DISCOVERY_FAILING" && discovery ? discoveryAdvice(discovery) : todo];
 }
 
 function sentence(advice: string): string {
@@ -198,7 +218,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   const unregistered = reports.filter(({ explanation }) => explanation?.announcement.lastError !== undefined);
   const namesOf = (failing: readonly NodeReport[]) => enumerate(failing.map(({ node }) => addressOf(node)).sort());
   const discovery = unlisted[0]?.explanation?.join.discovery;
-  const todoFor = (name: string) => `${checkAdvice(name)} The members stay connected, but new nodes may not find them.`;
+  const todoFor = (advice: string) => `${advice} The members stay connected, but new nodes may not find them.`;
   if (discovery?.lastError !== undefined && unlisted.every(awaitsRetry)) {
     const what = `Discovery failed on ${namesOf(unlisted)} during an outage of ${serverOf(discovery.name)}, which is over.`;
     return [
@@ -207,12 +227,13 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   }
   if (discovery?.lastError !== undefined) {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
+    const todo = todoFor(discoveryAdvice(discovery));
     return [
       {
         code: "DISCOVERY_FAILING",
         severity: "warning",
         what,
-        todo: todoFor(discovery.name),
+        todo,
         more: discovery.lastError.message,
         outage: { service: "discovery", name: discovery.name },
       },
@@ -226,7 +247,7 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
       code: "REGISTRATION_FAILING",
       severity: "warning",
       what: `${namesOf(unregistered)} cannot register in ${serverOf(outage.name)}.`,
-      todo: todoFor(outage.name),
+      todo: todoFor(checkAdvice(outage.name)),
       more,
       outage,
     },

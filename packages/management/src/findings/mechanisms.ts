@@ -1,4 +1,7 @@
-import { excerpt } from "@rollcall/core/internal";
+import type { ClusterExplanation } from "@rollcall/cluster";
+import { excerpt, MAX_MESSAGE } from "@rollcall/core/internal";
+
+type DiscoveryExplanation = NonNullable<ClusterExplanation["join"]["discovery"]>;
 
 /** What to check for the adapters that have no server with accounts. */
 const CHECKS: ReadonlyMap<string, string> = new Map([
@@ -43,4 +46,14 @@ export function checkAdvice(name = "", kind?: "registry" | "database"): string {
     CHECKS.get(mechanismOf(name)) ??
     `Check that ${serverOf(name, kind)} runs, and the credentials and rights of the nodes.`
   );
+}
+
+/** Errors with these codes say only that the registry does not work. All others say what is wrong. */
+const OUTAGE_CODES: readonly string[] = ["UNAVAILABLE", "TIMED_OUT", "ENDED"];
+
+/** Sentences that say what to do about the last error of a discovery. */
+export function discoveryAdvice({ lastError, name }: DiscoveryExplanation): string {
+  if (lastError === undefined || OUTAGE_CODES.includes(lastError.code)) return checkAdvice(name);
+  const cause = excerpt(lastError.message.replace(`${name}: `, ""), MAX_MESSAGE);
+  return `Correct the cause: ${cause.replace(/[^.…?]$/u, "$&.")}`;
 }

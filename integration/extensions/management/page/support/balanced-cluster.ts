@@ -60,6 +60,10 @@ export class BalancedCluster {
     this.changes.push(`${this.address(place)} is up`);
   }
 
+  signal(place: number, signal: "SIGSTOP" | "SIGCONT"): void {
+    this.#running[place]?.signal(signal);
+  }
+
   async stop(place: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     this.#running[place]?.signal(signal);
     await this.#running[place]?.exited;
