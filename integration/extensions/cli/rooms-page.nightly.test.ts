@@ -128,7 +128,7 @@ describe.skipIf(chromium === undefined)("the page of rollcall demo rooms", () =>
     await takePictures(page, "full");
   });
 
-  it("leaves a reader who has scrolled up alone, until the reader writes or the window changes", async () => {
+  it("leaves a reader who has scrolled up alone, until the reader writes", async () => {
     const { fill, page } = await openChat();
     await fill(60);
     await expect.poll(() => written(page)).toHaveLength(60);
@@ -224,6 +224,78 @@ describe.skipIf(chromium === undefined)("the page of rollcall demo rooms", () =>
     await fill(5);
     await expect.poll(async () => (await written(page)).at(-1)).toBe("Bo 4");
     expect((await read.boundingBox())?.y).toBeCloseTo(Number(y), -1);
+  });
+
+  it.each([1280, 360])("keeps the list in place while one process takes all rooms, %i pixels wide", async (width) => {
+    const { demo, page } = await openChat();
+    await page.setViewportSize({ width, height: 800 });
+    await page.evaluate(`
+      var seen = { tops: new Set([messages.getBoundingClientRect().top]), rooms: 0 };
+      new MutationObserver(() => {
+        seen.tops.add(messages.getBoundingClientRect().top);
+        for (const list of processes.querySelectorAll("ul")) seen.rooms = Math.max(seen.rooms, list.children.length);
+      }).observe(document.body, { childList: true, subtree: true });
+    `);
+    const serving = await servedBy(page);
+    for (const name of ["A", "B", "C"]) if (name !== serving) end(demo, name, "SIGTERM");
+    await expect.poll(() => page.evaluate("seen.rooms")).toBeGreaterThanOrEqual(4);
+    expect(await page.evaluate("[...seen.tops]")).toHaveLength(1);
+    await takePictures(page, "crowded");
+  });
+
+  it("keeps the list in place when the connection breaks in a narrow window", async () => {
+    const { page } = await openChat();
+    const tops = async () => {
+      const found: unknown[] = [];
+      for (let width = 360; width <= 640; width += 20) {
+        await page.setViewportSize({ width, height: 800 });
+        found.push((await page.locator("#messages").boundingBox())?.y);
+      }
+      return found;
+    };
+    const before = await tops();
+    await page.context().setOffline(true);
+    await expect.poll(() => page.locator("#connection").textContent()).toContain("No connection");
+    expect(await tops()).toEqual(before);
+  });
+
+  it("keeps the oldest messages of a full room while a visitor reads them, and drops them afterwards", async () => {
+    const { fill, page } = await openChat();
+    await fill(110);
+    await expect.poll(() => written(page)).toContain("Bo 109");
+    const first = await page.evaluate("messages.scrollTop = 0, messages.firstChild.textContent");
+    await fill(5);
+    await expect.poll(async () => (await written(page)).at(-1)).toBe("Bo 4");
+    expect(await page.evaluate("[messages.scrollTop, messages.firstChild.textContent]")).toEqual([0, first]);
+    const lines = await written(page);
+    expect(new Set(lines).size).toBe(lines.length);
+    await say(page, "one");
+    await expect.poll(() => written(page)).toContain("Ada one");
+    await expect.poll(() => page.locator("#messages li").count()).toBe(100);
+  });
+
+  it("keeps the place of a visitor who reads older messages when the window changes", async () => {
+    const { fill, page } = await openChat();
+    await fill(60);
+    await expect.poll(() => written(page)).toHaveLength(60);
+    const twoFrames = "new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))";
+    await page.evaluate(`messages.scrollTop = 100, ${twoFrames}`);
+    await page.setViewportSize({ width: 700, height: 600 });
+    await page.evaluate(twoFrames);
+    expect(await page.evaluate("messages.scrollTop")).toBe(100);
+  });
+
+  it("keeps the name that it gave to a guest at a reload", async () => {
+    const { page, url } = await openChat();
+    const guest = await page.context().newPage();
+    // Each load would choose another number.
+    await guest.addInitScript(
+      `Math.random = () => (performance.getEntriesByType("navigation")[0].type === "reload" ? 0.1 : 0.9)`,
+    );
+    await guest.goto(url);
+    const name = await guest.getByLabel("Your name").inputValue();
+    await guest.reload();
+    expect(await guest.getByLabel("Your name").inputValue()).toBe(name);
   });
 
   it("works in a browser that forbids storage", async () => {

@@ -32,14 +32,17 @@ a { color: inherit; text-decoration: none; }
 .badge[data-name="C"] { background: light-dark(#8f4400, #f0b070); }
 #processes { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: 8px; }
 #processes section {
-  background: var(--raised); border: 1px solid var(--line); border-radius: 8px; min-height: 148px; padding: 10px;
+  background: var(--raised); border: 1px solid var(--line); border-radius: 8px; padding: 10px;
+  /* A box that grew with its rooms would move the messages below it. */
+  height: 148px; overflow-y: auto;
 }
-#processes ul { display: flex; flex-direction: column; gap: 4px; margin-top: 8px; }
+#processes ul { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(120px, 100%), 1fr)); gap: 4px; margin-top: 8px; }
 #processes section > p { font-size: 13px; margin-top: 8px; }
 #processes a {
-  background: var(--back); border: 1px solid var(--line); border-radius: 6px; display: flex; flex-wrap: wrap;
-  justify-content: space-between; column-gap: 8px; padding: 2px 8px;
+  background: var(--back); border: 1px solid var(--line); border-radius: 6px; display: flex;
+  justify-content: space-between; column-gap: 8px; padding: 2px 8px; white-space: nowrap;
 }
+#processes .count { overflow: hidden; text-overflow: ellipsis; }
 #processes a[aria-current] { border-color: var(--accent); box-shadow: inset 0 0 0 1px var(--accent); font-weight: 600; }
 #processes a.moving { border-style: dashed; }
 main { display: flex; flex: 1; flex-direction: column; gap: 8px; min-height: 200px; }
@@ -57,6 +60,9 @@ input, button {
 #draft { flex: 1; }
 button { background: var(--accent); border-color: var(--accent); color: var(--back); font-weight: 600; }
 button:disabled { opacity: 0.5; }
+@media (max-width: 640px) {
+  header p { flex-basis: 100%; }
+}
 @media (max-width: 480px) {
   #processes { font-size: 14px; gap: 6px; }
   #processes section { padding: 6px; }

@@ -5,6 +5,8 @@ import type { ChatMessage, ChatState, RoomState } from "./chat-state.js";
 const PAUSE_MS = 200;
 /** How long the page waits for a response, in milliseconds. */
 const TIMEOUT_MS = 3_000;
+/** The most messages that the page keeps of a room while the visitor reads the older ones. */
+const MAX_MESSAGES = 1_000;
 
 /** A message of this page that its room has not shown yet. */
 interface OwnMessage {
@@ -24,14 +26,22 @@ let isSending = false;
 let processes: readonly string[] = [];
 /** The process that serves this page. Undefined without a connection. */
 let servedBy: string | undefined;
+/** Whether the visitor has last scrolled to the end. When the window has changed, it is too late to measure that. */
+let wasAtEnd = true;
 
 const author = byId<HTMLInputElement>("author");
 const draft = byId<HTMLInputElement>("draft");
 const log = byId("messages");
 author.value = recall<string>("author") ?? `guest ${Math.floor(Math.random() * 900 + 100)}`;
+remember("author", author.value);
 author.addEventListener("input", () => remember("author", author.value));
 addEventListener("hashchange", showEnd);
-addEventListener("resize", () => log.scrollTo(0, log.scrollHeight));
+log.addEventListener("scroll", () => {
+  wasAtEnd = isAtEnd();
+});
+addEventListener("resize", () => {
+  if (wasAtEnd) scrollToEnd();
+});
 // The outbox survives a reload, but not the end of its tab.
 addEventListener("beforeunload", (event) => {
   if (nextToSend() !== undefined) event.preventDefault();
@@ -74,10 +84,20 @@ function learn(chat: ChatState): void {
   servedBy = chat.process;
   processes = chat.processes;
   for (const state of chat.rooms) {
+    const known = states.get(state.room) ?? state;
+    const isRead = state.room === currentRoom() && !isAtEnd();
     // A process that has just started can know less than the page.
-    if (state.total >= (states.get(state.room)?.total ?? 0)) states.set(state.room, state);
+    if (state.total >= known.total) states.set(state.room, isRead ? withOlderMessages(state, known) : state);
     if (state.home !== undefined) homes.set(state.room, state.home);
   }
+}
+
+/** Adds the messages that the room has dropped, because the visitor may be reading them. It adds none before a gap. */
+function withOlderMessages(state: RoomState, known: RoomState): RoomState {
+  const shared = state.messages.length - (state.total - known.total);
+  if (shared < 0) return state;
+  const older = known.messages.slice(0, Math.max(0, known.messages.length - shared));
+  return { ...state, messages: [...older, ...state.messages].slice(-MAX_MESSAGES) };
 }
 
 function nextToSend(): OwnMessage | undefined {
@@ -137,19 +157,27 @@ function recall<Value>(key: string): Value | undefined {
   }
 }
 
+function isAtEnd(): boolean {
+  return log.scrollTop + log.clientHeight >= log.scrollHeight - 20;
+}
+
+function scrollToEnd(): void {
+  log.scrollTop = log.scrollHeight;
+  wasAtEnd = true;
+}
+
 function showEnd(): void {
   show();
-  log.scrollTop = log.scrollHeight;
+  scrollToEnd();
 }
 
 function show(): void {
-  // Measured first, because the boxes of the processes take their height from the list.
-  const isAtEnd = log.scrollTop + log.clientHeight >= log.scrollHeight - 20;
+  const follows = isAtEnd();
   outbox = outbox.filter((own) => !isInRoom(own));
   remember("outbox", outbox);
   showProcesses();
   showRoom();
-  if (isAtEnd) log.scrollTop = log.scrollHeight;
+  if (follows) scrollToEnd();
 }
 
 /** A room keeps only its latest messages, so the page may never see the id of its own. */
