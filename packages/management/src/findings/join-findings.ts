@@ -4,7 +4,7 @@ import { HANDSHAKE_ADVICE, JOIN_ADVICE } from "./advice.js";
 import { type ClusterReport, type Finding, reportOf } from "./cluster-report.js";
 import { causeOf, changesOf } from "./history.js";
 import { recentlyLost } from "./losses.js";
-import { checkAdvice, discoveryAdvice, serverOf } from "./mechanisms.js";
+import { checkAdvice, correctionOf, serverOf } from "./mechanisms.js";
 import type { RelatedFinding } from "./outages.js";
 import { findRefused } from "./outsiders.js";
 import { wasInOutage } from "./recovery.js";
@@ -85,7 +85,8 @@ function adviceOn({ join, joinAdvice }: NonNullable<NodeReport["explanation"]>):
     endpoints.some(({ lastCode }) => lastCode) && !endpoints.some(({ lastCode }) => lastCode?.startsWith("CONNECT_"));
   const [why, todo] = situation.code === "UNREACHABLE" && responds ? HANDSHAKE_ADVICE : JOIN_ADVICE[situation.code];
   if (joinAdvice) return [why, sentence(joinAdvice)];
-  return [why, situation.code === "DISCOVERY_FAILING" && discovery ? discoveryAdvice(discovery) : todo];
+  const correction = situation.code === "DISCOVERY_FAILING" && discovery && correctionOf(discovery);
+  return [why, correction || todo];
 }
 
 function sentence(advice: string): string {
@@ -227,14 +228,14 @@ function registryFailures({ reports }: ClusterReport): RelatedFinding[] {
   }
   if (discovery?.lastError !== undefined) {
     const what = `Discovery (${discovery.name}) fails on ${namesOf(unlisted)}.`;
-    const todo = todoFor(discoveryAdvice(discovery));
+    const correction = correctionOf(discovery);
     return [
       {
         code: "DISCOVERY_FAILING",
         severity: "warning",
         what,
-        todo,
-        more: discovery.lastError.message,
+        todo: todoFor(correction ?? checkAdvice(discovery.name)),
+        more: correction === undefined ? discovery.lastError.message : undefined,
         outage: { service: "discovery", name: discovery.name },
       },
     ];

@@ -51,9 +51,9 @@ export function checkAdvice(name = "", kind?: "registry" | "database"): string {
 /** Errors with these codes say only that the registry does not work. All others say what is wrong. */
 const OUTAGE_CODES: readonly string[] = ["UNAVAILABLE", "TIMED_OUT", "ENDED"];
 
-/** Sentences that say what to do about the last error of a discovery. */
-export function discoveryAdvice({ lastError, name }: DiscoveryExplanation): string {
-  if (lastError === undefined || OUTAGE_CODES.includes(lastError.code)) return checkAdvice(name);
+/** Asks to correct what the last error of a discovery names. Undefined if the error says only that the registry is down. */
+export function correctionOf({ lastError, name }: DiscoveryExplanation): string | undefined {
+  if (lastError === undefined || OUTAGE_CODES.includes(lastError.code)) return undefined;
   const cause = excerpt(lastError.message.replace(`${name}: `, ""), MAX_MESSAGE);
   return `Correct the cause: ${cause.replace(/[^.…?]$/u, "$&.")}`;
 }

@@ -1,5 +1,5 @@
 import type { ClusterSystem } from "@rollcall/cluster";
-import { inMemoryDiscovery } from "@rollcall/core";
+import { DiscoveryError, defineDiscovery, inMemoryDiscovery } from "@rollcall/core";
 import { SimulatedCluster } from "@rollcall/testkit";
 import { describe, expect, it } from "vitest";
 import { findAll } from "../../src/findings/find-all.js";
@@ -167,7 +167,20 @@ describe("the findings on a cluster", () => {
     expect(finding?.todo).toContain("settings.secret");
   });
 
-  it("say why a node is alone", async () => {
+  it("name an error of the discovery at once, although the node is starting", async () => {
+    await using world = new SimulatedCluster({ seed: 5 });
+    const lookup = () => Promise.reject(new DiscoveryError("MISCONFIGURED", "nodes.json is not JSON"));
+    const alone = await world.start({
+      configure(settings) {
+        settings.discovery = defineDiscovery({ name: "list", lookup });
+      },
+    });
+    await world.clock.advance(2_000);
+    const [finding] = findAll(pictureFrom(world, alone));
+    expect(finding).toMatchObject({ severity: "critical", todo: expect.stringContaining("nodes.json is not JSON.") });
+  });
+
+  it("say that a node is starting, and later why it is alone", async () => {
     await using world = new SimulatedCluster({ seed: 5 });
     const discovery = inMemoryDiscovery([addressOf(1), addressOf(9)]);
     const alone = await world.start({
@@ -175,7 +188,9 @@ describe("the findings on a cluster", () => {
         settings.discovery = discovery;
       },
     });
-    await world.clock.advance(60_000);
+    await world.clock.advance(20_000);
+    expect(findAll(pictureFrom(world, alone))).toMatchObject([{ severity: "warning", code: "NODE_NOT_UP" }]);
+    await world.clock.advance(40_000);
     const [finding] = findAll(pictureFrom(world, alone));
     expect(finding).toMatchObject({
       severity: "critical",
