@@ -44,7 +44,8 @@ a { color: inherit; text-decoration: none; }
 }
 #processes .count { overflow: hidden; text-overflow: ellipsis; }
 #processes a[aria-current] { border-color: var(--accent); box-shadow: inset 0 0 0 1px var(--accent); font-weight: 600; }
-#processes a.moving { border-style: dashed; }
+#processes a.moving { align-items: baseline; border-style: dashed; column-gap: 2px; padding-right: 4px; }
+#processes a.moving .count { font-size: 12px; }
 main { display: flex; flex: 1; flex-direction: column; gap: 8px; min-height: 200px; }
 main > div { display: flex; align-items: baseline; gap: 12px; }
 main h2 { font-size: 17px; }
