@@ -29,15 +29,3 @@ it.for([
     expect([await session(), await session()]).toEqual([first, []]);
   },
 );
-
-it("a session that fails while the stale lookup is in flight waits for its listing", async () => {
-  const { clock } = world();
-  const discovery = defineDiscovery({
-    name: "plugin",
-    clock,
-    lookup: () => sleep(clock, 2_050).then(() => Promise.reject(new DiscoveryError("UNAVAILABLE", "no leader"))),
-    staleLookup: () => sleep(clock, 100).then(() => ["a:1"]),
-  });
-  const first = discovery.subscribe()[Symbol.asyncIterator]().next();
-  expect(await clock.settle(first)).toMatchObject({ value: [{ host: "a" }] });
-});

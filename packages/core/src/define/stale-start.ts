@@ -23,21 +23,18 @@ export class StaleStart {
 
   /** Settles like `session`, whose error says what is wrong. So a failure of `lookup` is not reported. */
   async run(session: (emit: Emit) => Promise<void>, lookup: () => Promise<Listing>, emit: Emit): Promise<void> {
-    let asking: Promise<void> | undefined;
+    let isAsked = false;
     const list: Emit = (listing) => {
       this.#hasListed = true;
       stopWaiting();
       emit(listing);
     };
-    const read = async () => {
+    const ask = async () => {
+      if (isAsked || this.#hasListed) return;
+      isAsked = true;
       const [found] = await Promise.allSettled([lookup()]);
       // Ignore an empty result, which may come from a server that has just started.
       if (found.status === "fulfilled" && found.value.length > 0 && !this.#hasListed) list(found.value);
-    };
-    const ask = async () => {
-      if (this.#hasListed) return;
-      asking ??= read();
-      await asking;
     };
     const stopWaiting = after(this.#clock, PATIENCE_MS, () => void ask());
     try {
