@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from "node:http2";
+import { createServer, type IncomingHttpHeaders, type ServerHttp2Session, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { onTestFinished } from "vitest";
 import { Deframer, frame } from "../../src/grpc/framing.js";
@@ -9,7 +9,10 @@ import { decodeMessage, encodeMessage, type FieldValue } from "../../src/grpc/pr
 export interface Asked {
   readonly path: string;
   readonly fields: ReadonlyMap<number, FieldValue>;
+  /** The whole message, for fields that repeat. */
+  readonly bytes: Buffer;
   readonly token: string | undefined;
+  readonly demandsLeader: boolean;
 }
 
 /** Answers one call. */
@@ -85,9 +88,7 @@ export class FakeEtcd {
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
     const fake = new FakeEtcd((server.address() as AddressInfo).port, sessions);
-    server.on("stream", (stream, headers) =>
-      fake.#serve(stream as ServerHttp2Stream, String(headers[":path"]), headers.token),
-    );
+    server.on("stream", (stream, headers) => fake.#serve(stream as ServerHttp2Stream, headers));
     onTestFinished(() => {
       for (const session of sessions) session.destroy();
       server.close();
@@ -125,7 +126,9 @@ export class FakeEtcd {
     for (const session of this.#sessions) session.destroy();
   }
 
-  #serve(stream: ServerHttp2Stream, path: string, token: string | string[] | undefined): void {
+  #serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
+    const path = String(headers[":path"]);
+    const metadata = { token: headers.token?.toString(), demandsLeader: headers.hasleader === "true" };
     stream.on("error", () => {});
     const deframer = new Deframer();
     let isBegun = false;
@@ -150,7 +153,7 @@ export class FakeEtcd {
     this.streams.set(path, reply);
     stream.on("data", (chunk: Buffer) => {
       for (const message of deframer.take(chunk)) {
-        const asked = { path, fields: new Map(decodeMessage(message)), token: token?.toString() };
+        const asked = { path, fields: new Map(decodeMessage(message)), bytes: Buffer.from(message), ...metadata };
         this.asked.push(asked);
         this.#answers[path]?.(asked, reply);
       }
