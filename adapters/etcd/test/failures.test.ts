@@ -59,3 +59,22 @@ describe("errors", () => {
     expect(failureOf(error, { ...attempt, username: undefined }).message).toContain("Set the option auth");
   });
 });
+
+// The gRPC proxy replaces the status with UNKNOWN, which is 2.
+it.each([
+  [call(2, "etcdserver: permission denied"), "orders", "FORBIDDEN", /The user orders needs/],
+  [call(STATUS.PERMISSION_DENIED, "no"), undefined, "FORBIDDEN", /The user \(none\) needs/],
+  [call(2, "etcdserver: invalid auth token"), "orders", "UNAUTHENTICATED", /password of orders/],
+  [call(2, "etcdserver: user name not found"), "orders", "UNAUTHENTICATED", /password of orders/],
+  [call(2, "at 10.0.0.1 it fails"), "orders", "UNAVAILABLE", /it fails\.$/],
+  [call(2, "is it running?"), "orders", "UNAVAILABLE", /running\?$/],
+  [call(2, "client was already closed"), "orders", "UNAVAILABLE", /closed\.$/],
+  [node("ECONNREFUSED", ""), "orders", "UNAVAILABLE", /reached: ECONNREFUSED\./],
+])("the error %s of the user %s is %s", (error, username, code, message) => {
+  const retryable = code === "UNAVAILABLE";
+  expect(failureOf(error, { ...attempt, username })).toMatchObject({
+    code,
+    retryable,
+    message: expect.stringMatching(message),
+  });
+});

@@ -53,6 +53,7 @@ describe("values of other programs", () => {
     ["a:1\n", { host: "a", port: 1 }],
     ["[fd00::7]:1", { host: "fd00::7", port: 1 }],
     ['{"Op":0,"Addr":"a:1","Metadata":null}', { host: "a", port: 1 }],
+    [' {"Addr":"a:1","Metadata":["text"]}', { host: "a", port: 1 }],
     ['{"Addr":"a:1","Metadata":"text"}', { host: "a", port: 1 }],
     ['{"Op":0,"Addr":"a:1","Metadata":{"weight":5}}', { host: "a", port: 1, metadata: { weight: "5" } }],
   ])("the value %j is read", (value, instance) => {
@@ -77,6 +78,21 @@ describe("values of other programs", () => {
     expect(read("x", parse as never)).toEqual({ listing: [], problems: [expect.stringContaining(`${FOLDER}x`)] });
     const node = { host: "a", port: 1, id: "n", metadata: { zone: "b" } };
     expect(read(recordOf(node), parse as never)).toEqual({ listing: [node], problems: [] });
+  });
+
+  it("parse gets the key of an instance also for the mark of its withdrawal", () => {
+    const entries = entriesOfKey({ key: "a#withdrawn", value: "1" }, (port, host) => `${host}:${port}`);
+    expect(entries).toEqual([{ host: "a", port: 1 }]);
+  });
+
+  it("a parse that fails on one entry does not hide a node's record for gRPC, and no other value is guessed at", () => {
+    const parse = () => ["b:2", "broken"];
+    const node = { host: "a", port: 1 };
+    expect(read(recordOf(node, true), parse)).toEqual({ listing: [node], problems: [] });
+    expect(read("a:1", parse)).toEqual({
+      listing: [{ host: "b", port: 2 }],
+      problems: [expect.stringContaining("broken")],
+    });
   });
 
   it("parse can take the address from the key, and skip a key with an empty list", () => {

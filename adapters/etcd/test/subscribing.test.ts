@@ -314,6 +314,29 @@ describe("users", () => {
     expect((await listings.next()).value).toHaveLength(1);
   });
 
+  it("a server without authentication accepts a user, whose calls then have no token", async () => {
+    const { etcd, discovery } = await begin({ auth });
+    etcd.refuse(PATHS.authenticate, 9, "etcdserver: authentication is not enabled");
+    expect(await discovery.lookup()).toEqual([]);
+    expect(etcd.of(PATHS.range).map(({ token }) => token)).toEqual([undefined]);
+  });
+
+  it.each([
+    ["each new token is refused, too", false, false, 2],
+    ["the new login is refused", false, true, 1],
+    ["it has already responded", true, false, 1],
+  ])("a watch with an expired token ends if %s", async (_, hasResponded, refusesLogin, watches) => {
+    const { etcd, discovery } = await begin({ auth });
+    etcd.on(PATHS.watch, (_, reply) => {
+      if (refusesLogin) etcd.refuse(PATHS.authenticate, 3, "etcdserver: authentication failed");
+      if (hasResponded) reply.message(events());
+      reply.end(16, "etcdserver: invalid auth token");
+    });
+    const message = expect.stringContaining("password of orders");
+    await expect(Array.fromAsync(discovery.subscribe())).rejects.toMatchObject({ code: "UNAUTHENTICATED", message });
+    expect(etcd.of(PATHS.watch).map(({ demandsLeader }) => demandsLeader)).toEqual(Array(watches).fill(true));
+  });
+
   it("the function for the user is called for each session", async () => {
     const passwords = ["first", "second"];
     const { etcd, discovery } = await begin({
