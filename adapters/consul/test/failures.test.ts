@@ -122,3 +122,31 @@ it("an error quotes only the beginning of a proxy's page", () => {
   const error = toConsulError(refusal(502, `<html>${"x".repeat(10_000)}</html>`), ASKED);
   expect(error.message.length).toBeLessThan(500);
 });
+
+it.each<[Error, string, boolean, RegExp]>([
+  [refusal(401, ""), "FORBIDDEN", false, /with 401: the token lacks the ACL permission service:write/],
+  [refusal(500, "rpc error: Permission denied"), "FORBIDDEN", false, /the token lacks/],
+  [refusal(403, "it lacks permission 'acl:read'"), "FORBIDDEN", false, /ACL permission acl:read\. /],
+  [refusal(403, `it lacks permission 'node:read' on "n1"`), "FORBIDDEN", false, /ACL permission node:read on "n1"\. /],
+  [refusal(404, "Peering not found"), "MISCONFIGURED", true, /option peer/],
+  [refusal(500, "Invalid Session TTL '1s'"), "MISCONFIGURED", false, /option ttlMs/],
+  [refusal(429, "slow down"), "UNAVAILABLE", true, /its rate limit\.$/],
+  [refusal(499, Buffer.from(" two\n\nlines ") as never), "MISCONFIGURED", false, /499 \(two lines\)/],
+  [refusal(500, { Errors: [] } as never), "UNAVAILABLE", true, /with 500\. .*leader/],
+  [refusal(502, "x".repeat(200)), "UNAVAILABLE", true, /\(x{200}\)/],
+  [refusal(502, "x".repeat(201)), "UNAVAILABLE", true, /\(x{200}…\)/],
+  [network("CERT_NOT_YET_VALID"), "MISCONFIGURED", true, /the clock/],
+  [network("EPROTO", "tlsv1 alert unknown ca"), "UNAUTHENTICATED", false, /tls\.cert/],
+  [network("ERR_SSL_WRONG_VERSION_NUMBER"), "MISCONFIGURED", false, /handshake/],
+  [network("ECONNREFUSED"), "UNAVAILABLE", true, /running, and the option url\.$/],
+])("the details of an error decide its code and advice: %#", (thrown, code, retryable, message) => {
+  expect(toConsulError(thrown, ASKED)).toMatchObject({ code, retryable, message: expect.stringMatching(message) });
+});
+
+it("the cause of an error has the message and the code of the client's error", () => {
+  expect(toConsulError(network("EPIPE", "write EPIPE"), ASKED).cause).toMatchObject({
+    message: "write EPIPE",
+    code: "EPIPE",
+  });
+  expect(toConsulError(refusal(500, "broken"), ASKED).cause).not.toHaveProperty("code");
+});

@@ -109,3 +109,36 @@ it("the named ports of a service become metadata", () => {
 it("a warning does not turn an expired check into a failed one", () => {
   expect(healthOf({ Checks: [{ Status: "warning" }, { Status: "critical", Output: "TTL expired" }] })).toBe("expired");
 });
+
+it.each([
+  [{ Type: "tcp" }, "expired"],
+  [{ Type: "http" }, "expired"],
+  [{ Type: "grpc" }, "expired"],
+  [{ Type: "ttl", Name: "Rollcall node 1" }, "expired"],
+  [{ Type: "ttl", Name: "Another check" }, "failing"],
+  [{ Type: "tcp", Output: "refused" }, "failing"],
+  [{ Type: "tcp", Status: "maintenance" }, "failing"],
+  [{ Output: "the script says: TTL expired" }, "failing"],
+])("a critical check with %j counts as %s, because a restarted agent has no result yet", (fields, health) => {
+  const check = { Status: "critical", Output: "", ...fields };
+  expect(healthOf({ Checks: [check] })).toBe(health);
+  expect(healthOf({ Checks: [check, { Status: "critical", Output: "refused" }] })).toBe("failing");
+});
+
+it.each<[object, object, string, object | undefined]>([
+  [{ Meta: { zone: "a" }, Locality: { Zone: "b" } }, {}, "passing", { zone: "a" }],
+  [{ Locality: { Zone: "b" } }, { Locality: { Zone: "c" } }, "passing", { zone: "b" }],
+  [{ Locality: { Zone: "" } }, { Locality: { Zone: "c" }, Meta: { zone: "d" } }, "passing", { zone: "c" }],
+  [{ Weights: { Passing: 1, Warning: 1 } }, {}, "warning", undefined],
+  [{ Weights: { Passing: 1, Warning: 0 } }, {}, "warning", { weight: "0" }],
+  [{ Weights: { Passing: 3, Warning: 1 } }, {}, "maintenance", { weight: "3", ready: "false" }],
+  [
+    { TaggedAddresses: { wan: { Port: 1 }, none: null, vlan: { Port: 2 }, lane: { Port: 3 } } },
+    {},
+    "passing",
+    { "port-vlan": "2", "port-lane": "3" },
+  ],
+])("the service %j on the node %j with the status %s has the metadata %j", (fields, Node, Status, metadata) => {
+  const Service = { Address: "10.0.0.1", Port: 1, ...fields };
+  expect(Object(readEntry({ Node, Service, Checks: [{ Status }] })).metadata).toEqual(metadata);
+});
