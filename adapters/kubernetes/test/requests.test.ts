@@ -65,6 +65,19 @@ describe("a discovery", () => {
     expect(received[1]?.line).toBe("GET /readyz?exclude=etcd-readiness");
   });
 
+  it("fails if the version of a new listing has expired, too, unless a watch has worked in between", async () => {
+    const bookmark = { type: "BOOKMARK", object: { metadata: { resourceVersion: "8" } } };
+    const { discovery, received } = await open(list(), [410], list(), [200, bookmark], list(), [410], list(), [410]);
+    await expect(Array.fromAsync(discovery.subscribe())).rejects.toThrow("before it could be watched");
+    expect(received).toHaveLength(8);
+  });
+
+  it.each([{ object: {} }, { type: "ADDED" }])("fails on the event %j, and quotes it", async (event) => {
+    const { discovery } = await open(list(), [200, event]);
+    const message = expect.stringContaining(`watch pods: ${JSON.stringify(JSON.stringify(event))}`);
+    await expect(Array.fromAsync(discovery.subscribe())).rejects.toMatchObject({ code: "INVALID_RESPONSE", message });
+  });
+
   it("sends no request during a long Retry-After, and says how long that lasts", async () => {
     const { clock, discovery, received } = await open([429, {}, { "retry-after": "60" }]);
     await expect(discovery.lookup()).rejects.toMatchObject({ code: "UNAVAILABLE" });
