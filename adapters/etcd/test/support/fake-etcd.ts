@@ -145,7 +145,7 @@ export class FakeEtcd {
         stream.write(frame(bytes));
       },
       end(status = 0, text = "") {
-        last = { "grpc-status": String(status), "grpc-message": encodeURIComponent(text) };
+        last = { "grpc-status": String(status), "grpc-message": encodeURI(text) };
         begin();
         stream.end();
       },
