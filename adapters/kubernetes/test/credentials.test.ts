@@ -194,8 +194,8 @@ describe("kubeconfigs", () => {
 
   it("a password in the server's URL is used and not shown", async () => {
     const directory = await folder(onTestFinished);
-    const kubeconfig = await kubeconfigFile(directory, { server: "https://me:hu%40sh@k:6443" });
-    expect(await load({ kubeconfig })).toMatchObject({ url: "https://k:6443", auth: "me:hu@sh" });
+    const kubeconfig = await kubeconfigFile(directory, { server: "https://me:hu%40sh%@k:6443" });
+    expect(await load({ kubeconfig })).toMatchObject({ url: "https://k:6443", auth: "me:hu@sh%" });
   });
 
   it.each<[string, string, Partial<KubernetesDiscoveryOptions>]>([

@@ -20,14 +20,22 @@ async function respondingWith(body: string, watched = "") {
   return { service: "orders", kubeconfig, clock: new VirtualClock() };
 }
 
-it.each(["<html>", '{"items":[]}', listOf({})])("the response %s is not taken for an empty listing", async (body) => {
-  await using discovery = kubernetesDiscovery(await respondingWith(body));
-  await expect(discovery.lookup()).rejects.toMatchObject(invalid());
-});
+it.each(["<html>", '{"items":[]}', listOf({}), listOf([null])])(
+  "the response %s is not taken for an empty listing",
+  async (body) => {
+    await using discovery = kubernetesDiscovery(await respondingWith(body));
+    await expect(discovery.lookup()).rejects.toMatchObject(invalid());
+  },
+);
 
 it.each(["<html>", "{}"])("the response %s is not taken for a free lease", async (body) => {
   await using lease = kubernetesLease(await respondingWith(body));
   await expect(lease.acquire("billing", { owner: "a" })).rejects.toMatchObject(invalid());
+});
+
+it("an event without an object ends the subscription", async () => {
+  await using discovery = kubernetesDiscovery(await respondingWith(listOf([]), '{"type":"ADDED","object":null}\n'));
+  await expect(Array.fromAsync(discovery.subscribe())).rejects.toMatchObject(invalid());
 });
 
 it("an event of more than 16 MiB ends the subscription", async () => {

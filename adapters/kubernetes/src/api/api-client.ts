@@ -52,7 +52,8 @@ export class ApiClient implements Disposable {
       const asked = await this.#requests.asking("list");
       const text = await this.#read(asked, { limit, continue: token }, signal);
       const { metadata, items } = (parseJson(text) ?? {}) as List;
-      if (!metadata?.resourceVersion || !Array.isArray(items ?? [])) throw invalidAnswer(asked, text);
+      if (!metadata?.resourceVersion || !Array.isArray(items ?? []) || items?.some((item) => !isObject(item)))
+        throw invalidAnswer(asked, text);
       for (const item of items ?? []) objects.push(item);
       token = metadata.continue || undefined;
       if (token === undefined) return { objects, resourceVersion: metadata.resourceVersion };
@@ -88,7 +89,7 @@ export class ApiClient implements Disposable {
     for await (const part of body) {
       yield linesOf(lines, part, asked).map((line) => {
         const event = parseJson(line) as WatchEvent | undefined;
-        if (typeof event?.type !== "string" || typeof event.object !== "object") throw invalidAnswer(asked, line);
+        if (typeof event?.type !== "string" || !isObject(event.object)) throw invalidAnswer(asked, line);
         if (event.type === "ERROR") throw refusal(asked, event.object ?? {});
         return event;
       });
@@ -118,4 +119,8 @@ function linesOf(reader: LineReader, part: Uint8Array, asked: Asked): string[] {
   } catch (error) {
     throw invalidAnswer(asked, (error as Error).message);
   }
+}
+
+function isObject(value: unknown): boolean {
+  return typeof value === "object" && value !== null;
 }

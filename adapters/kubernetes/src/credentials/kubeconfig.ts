@@ -1,5 +1,6 @@
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
+import querystring from "node:querystring";
 import { DiscoveryError } from "@rollcall/core";
 import { looksSecret } from "@rollcall/core/adapter";
 import type { CheckedOptions } from "../options.js";
@@ -164,7 +165,8 @@ function serverOf({ server }: Cluster, fail: (shown: string) => never): Pick<Con
   if (url === null || !/^https?:$/.test(url.protocol)) return fail(shown(server));
   const { username, password } = url;
   url.username = url.password = "";
-  const auth = [username, password].map(decodeURIComponent).join(":");
+  // A percent sign that begins no escape stays as it is.
+  const auth = [username, password].map((part) => querystring.unescape(part)).join(":");
   return { url: url.href.replace(/\/+$/, ""), ...(username && { auth }) };
 }
 
