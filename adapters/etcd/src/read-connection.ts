@@ -30,6 +30,8 @@ interface Connection {
 export class ReadConnection {
   /** The one that new readers try first. */
   #current: Connection | undefined;
+  /** The member on which a reader has failed last. It is tried last. */
+  #suspect: string | undefined;
   #connecting: Promise<unknown> | undefined;
   /** The readers that have no connection yet. They keep the current one open. */
   #arriving = 0;
@@ -70,8 +72,8 @@ export class ReadConnection {
     }
   }
 
-  async #connect<T>(request: ReadRequest<T>, suspect: Connection | undefined): Promise<Reader<T>> {
-    const connecting = connectToEtcd({ ...request, permission: "read", suspect: suspect?.etcd.url })
+  async #connect<T>(request: ReadRequest<T>, tried: Connection | undefined): Promise<Reader<T>> {
+    const connecting = connectToEtcd({ ...request, permission: "read", suspect: tried?.etcd.url ?? this.#suspect })
       .then(({ etcd, first, username }) => {
         const connection = { etcd, username, readers: new Set<object>() };
         const earlier = this.#current;
@@ -96,6 +98,7 @@ export class ReadConnection {
       etcd,
       failure: (error) => {
         if (this.#current === connection) this.#current = undefined;
+        this.#suspect = etcd.url;
         return failureOf(error, { name, url: etcd.url, folder: options.folder, username, permission: "read" });
       },
       release: () => {

@@ -56,6 +56,14 @@ describe("the connection of readers", () => {
     expect((await read()).first).toBe("a2");
   });
 
+  it("leads to another member after a reader has failed on it", async () => {
+    const { read } = open();
+    const failing = await read();
+    failing.failure(DOWN);
+    failing.release();
+    expect((await read()).first).toBe("b2");
+  });
+
   it("is replaced by one to another member if a request fails on it, and stays open for its readers", async () => {
     const { read, stillOpen } = open();
     const earlier = await read();

@@ -1,6 +1,6 @@
 import { Etcd3 } from "etcd3";
 import { expect, it, onTestFinished } from "vitest";
-import { hostsOf, membersOf } from "../src/api/etcd3-members.js";
+import { hostsOf, membersOf } from "../../../adapters/etcd/src/api/etcd3-members.ts";
 import { FakeEtcd, PATHS } from "./support/fake-etcd.js";
 
 // The views depend on private parts of the package, so this test uses the real client.

@@ -81,7 +81,6 @@ export interface Etcd3WatchRequest {
 
 /** The used part of the response of a watch. */
 export interface Etcd3WatchResponse {
-  readonly created: boolean;
   readonly canceled: boolean;
   readonly compact_revision: string;
   readonly cancel_reason: string;
