@@ -62,6 +62,9 @@ describe("instance names", () => {
   it.each([
     ["host.local", true],
     ["büro 3.local", true],
+    [`${"x".repeat(63)}.local`, true],
+    [`${"x.".repeat(126)}x`, true],
+    [`${"x.".repeat(126)}xx`, false],
     [".", false],
     ["", false],
     ["a..local", false],
@@ -116,7 +119,10 @@ describe("addresses", () => {
     expect(all.filter((test) => test(text))).toEqual([is]);
   });
 
-  it.each(["10.0.0.7", "fd00::7", "fec0::1", "128.0.0.1"])("the address %s is of no special kind", (text) => {
-    expect([isLinkLocal(text), isLoopback(text), isWildcard(text)]).toEqual([false, false, false]);
-  });
+  it.each(["10.0.0.7", "fd00::7", "fec0::1", "128.0.0.1", "169.1.0.1", "10.254.0.1", "fd80::1", "254.128.0.1"])(
+    "the address %s is of no special kind",
+    (text) => {
+      expect([isLinkLocal(text), isLoopback(text), isWildcard(text)]).toEqual([false, false, false]);
+    },
+  );
 });

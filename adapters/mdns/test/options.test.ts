@@ -1,5 +1,6 @@
+import { discoveryFromUrl } from "@rollcall/core";
 import { describe, expect, it } from "vitest";
-import { type MdnsDiscoveryOptions, mdnsDiscovery } from "../src/index.js";
+import { type MdnsDiscoveryOptions, mdnsAdapter, mdnsDiscovery } from "../src/index.js";
 
 describe("options", () => {
   it.each([
@@ -38,4 +39,36 @@ describe("options", () => {
     const options = { service: "orders", port: undefined } as unknown as MdnsDiscoveryOptions;
     expect(mdnsDiscovery(options).name).toBe("mdns(orders)");
   });
+});
+
+it.each([
+  ["hostTtlMs", 2000, 86_400_000, 1000, "whole seconds"],
+  ["serviceTtlMs", 2000, 86_400_000, 1000, "whole seconds"],
+  ["firstListingMs", 1, 2999, 1, "2999"],
+  ["settleMs", 0, 2999, 1, "2999"],
+  ["interfacePollMs", 1, 86_400_000, 1, "86400000"],
+  ["maxInstances", 1, 1_000_000, 1, "1000000"],
+])("the option %s accepts %i to %i, and nothing beyond", (name, least, most, step, advice) => {
+  const making = (value: number) => () => mdnsDiscovery({ service: "orders", [name]: value });
+  for (const value of [least, most]) expect(making(value)).not.toThrow();
+  for (const value of [least - step, most + step]) expect(making(value)).toThrow(new RegExp(`${name} .*${advice}`));
+});
+
+it.each([
+  [{ service: "order_service" }, /service .*1 to 15 letters/],
+  [{ interfaces: ["eth0", ""] }, /interfaces .*names or addresses/],
+])("the error for the options %j says what is allowed", (options, advice) => {
+  expect(() => mdnsDiscovery({ service: "orders", ...options })).toThrow(advice);
+});
+
+it.each([
+  ["mdns:orders", /UDP port 5353 on all interfaces.* orders$/],
+  ["mdns:orders?port=5454&interfaces=eth0,eth1&maxInstances=9", /UDP port 5454 on eth0, eth1.* orders$/],
+])("the discovery of %s describes where it looks", (url, description) => {
+  expect(discoveryFromUrl(url, [mdnsAdapter]).describeQuery?.()).toMatch(description);
+});
+
+it("the examples of the adapter are valid, and its hint for an empty listing names multicast", () => {
+  expect(mdnsAdapter.examples.map((url) => discoveryFromUrl(url, [mdnsAdapter]).name)).toEqual(["mdns(orders)"]);
+  expect(mdnsAdapter.whenEmpty).toContain("multicast");
 });

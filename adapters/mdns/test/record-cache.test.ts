@@ -74,6 +74,36 @@ describe("record cache", () => {
     expect(cache.get(HOST, "A")).toHaveLength(1);
   });
 
+  it("a repeated goodbye is no change, and does not prolong the record", () => {
+    const { cache } = cacheOf(address("10.0.0.7"));
+    cache.take(address("10.0.0.7", 0), 50_000);
+    expect(cache.take(address("10.0.0.7", 0), 50_500)).toBe(false);
+    expect([cache.expire(50_999), cache.expire(51_000)]).toEqual([false, true]);
+  });
+
+  it("a record comes last after its goodbye, and is not refreshed with others", () => {
+    const { cache } = cacheOf(address("10.0.0.7", 4500), address("10.0.0.8"), recordsOf("node-1").srv);
+    cache.take(address("10.0.0.8", 0), 99_000);
+    expect(cache.get(HOST, "A").map(({ data }) => data)).toEqual(["10.0.0.7", "10.0.0.8"]);
+    expect(cache.refresh(99_000).map(({ type }) => type)).toEqual(["SRV"]);
+  });
+
+  it("a known record is a change if its owner sends it without the rest of its set", () => {
+    const { cache } = cacheOf(address("10.0.0.7"), address("10.0.0.8"));
+    expect([5000, 5100].map((now) => cache.take(address("10.0.0.7"), now))).toEqual([true, false]);
+  });
+
+  it("only the instances whose pointers have had a goodbye are leaving", () => {
+    const { cache } = cacheOf(recordsOf("a").ptr, recordsOf("b").ptr);
+    cache.take({ ...recordsOf("b").ptr, ttl: 0 }, 10);
+    expect([cache.leaving(TYPE), cache.leaving("other")]).toEqual([new Set([`b.${TYPE}`]), new Set()]);
+  });
+
+  it("a known answer has no cache-flush bit", () => {
+    const { cache } = cacheOf(address("10.0.0.7"));
+    expect(cache.knownAnswers({ name: HOST, type: "A" }, 0)).toEqual([{ ...address("10.0.0.7"), flush: false }]);
+  });
+
   it("the cache ignores the goodbye of an unknown record", () => {
     const { cache } = cacheOf();
     expect(cache.take(address("10.0.0.7", 0), 0)).toBe(false);

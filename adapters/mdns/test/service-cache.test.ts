@@ -49,6 +49,15 @@ describe("service cache", () => {
     expect([TYPE, `node-1.${TYPE}`, HOST].map((name) => kept(some, name))).toEqual([0, 0, 0]);
   });
 
+  it("the cache forgets a host with its last instance, and takes no further address of it", () => {
+    const some = cache();
+    const { address } = recordsOf("node-1", { address: "fd00::7" });
+    some.take(answersOf("node-1", { address: "fd00::7" }));
+    some.take(goodbye([recordsOf("node-1").srv]), 10);
+    some.service.records.expire(2000);
+    expect([some.take([address as DnsRecord], 3000), kept(some, HOST)]).toEqual([false, 0]);
+  });
+
   it("the cache keeps the addresses of a host while an instance uses it", () => {
     const some = cache();
     for (const label of ["one", "two"]) some.take(answersOf(label, { host: HOST }));

@@ -49,3 +49,18 @@ describe("TXT records", () => {
     );
   });
 });
+
+describe("the limits of a TXT record", () => {
+  /** Pairs such as `0=xxx` with these sizes in bytes. */
+  const ofSizes = (...sizes: number[]) => Object.fromEntries(sizes.map((size, key) => [key, "x".repeat(size - 2)]));
+
+  it("a pair may have 255 bytes, and the error for a longer one names its key", () => {
+    expect(writeTxt({ metadata: ofSizes(255) })).toHaveLength(1);
+    expect(() => writeTxt({ metadata: ofSizes(256) })).toThrow(/"0" .*256 bytes/);
+  });
+
+  it("a record may have 1300 bytes, including one for the length of each pair", () => {
+    expect(writeTxt({ metadata: ofSizes(255, 255, 255, 255, 255, 19) })).toHaveLength(6);
+    expect(() => writeTxt({ metadata: ofSizes(255, 255, 255, 255, 255, 20) })).toThrow("1301 bytes");
+  });
+});

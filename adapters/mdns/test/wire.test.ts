@@ -58,11 +58,32 @@ describe("messages", () => {
     ["a TXT that is not a list", { type: "TXT", class: "IN", data: "text" }],
     ["an address that is not a string", { type: "A", class: "IN", data: 1 }],
     ["an NSEC without types", { type: "NSEC", class: "IN", data: { nextDomain: "a" } }],
+    ["an SRV without a port", { type: "SRV", class: "IN", data: { target: "a", priority: 0, weight: 0 } }],
+    ["an SRV without data", { type: "SRV", class: "IN" }],
+    ["a TXT with a string among its bytes", { type: "TXT", class: "IN", data: [Buffer.of(1), "text"] }],
+    ["an NSEC without a next name", { type: "NSEC", class: "IN", data: { rrtypes: [] } }],
+    ["an NSEC without data", { type: "NSEC", class: "IN" }],
+    ["no name", { type: "A", class: "IN", data: "10.0.0.1", name: undefined }],
+    ["no type", { class: "IN", data: "10.0.0.1" }],
+    ["no TTL", { type: "A", class: "IN", data: "10.0.0.1", ttl: undefined }],
     ["no data", { type: "PTR", class: "IN" }],
   ])("a record with %s is left out", (_, record) => {
     const raw = { name: "a.local", ttl: 1, flush: false, ...record };
     const packet = { type: "response", opcode: "QUERY", rcode: "NOERROR", answers: [raw] };
     expect(fromPacket(packet)?.answers).toEqual([]);
+  });
+
+  it("a question counts only with a name, a type, and the class IN or ANY", () => {
+    const [name, type] = ["a.local", "A"];
+    const invalid = [
+      { name, type, class: "CH" },
+      { name, class: "IN" },
+      { type, class: "IN" },
+    ];
+    const questions = [...invalid, { name, type, class: "ANY" }];
+    expect(fromPacket({ type: "query", opcode: "QUERY", rcode: "NOERROR", questions })).toEqual(
+      query({ questions: [{ name, type, unicast: false }] }),
+    );
   });
 
   it("a record of an unknown type is kept as such", async () => {
@@ -94,6 +115,15 @@ describe("packets", () => {
     for (const packet of packets) expect((await codec.encode(packet)).length).toBeLessThanOrEqual(MAX_PACKET_BYTES);
   });
 
+  it("a packet is filled to the last byte, and only the first one leaves room for the question", () => {
+    // Each question and each known answer has 99 bytes, so twelve fill the 1188 bytes after the header.
+    const question = { name: "x".repeat(93), type: "PTR" };
+    const known = Array<DnsRecord>(24).fill({ ...recordsOf("a").ptr, name: "x".repeat(84), data: "a" });
+    const packets = packQuery(Array(13).fill(question), question, known);
+    const counts = packets.map(({ questions, answers }) => `${questions.length} and ${answers.length}`);
+    expect(counts).toEqual(["12 and 0", "1 and 0", "1 and 11", "0 and 12", "0 and 1"]);
+  });
+
   it.each([0, 1, 20, 500])("%i known answers follow their question", async (count) => {
     const known = Array.from({ length: count }, (_, n) => recordsOf(`node-${n}`).ptr);
     const open = { name: TYPE, type: "PTR" };
@@ -116,6 +146,7 @@ describe("order of record sets", () => {
     { ours: [a("10.0.0.1")], theirs: [a("10.0.0.1")], order: 0 },
     { ours: [a("10.0.0.1"), a("10.0.0.2")], theirs: [a("10.0.0.2"), a("10.0.0.1")], order: 0 },
     { ours: [a("10.0.0.1"), a("10.0.0.2")], theirs: [a("10.0.0.1")], order: 1 },
+    { ours: [a("10.0.0.1")], theirs: [a("10.0.0.1"), a("10.0.0.2")], order: -1 },
     { ours: [a("10.0.0.9")], theirs: [six("::1")], order: -1 },
     { ours: [six("fd00::1")], theirs: [six("FD00:0::0001")], order: 0 },
   ])("the order of $ours.0.data and $theirs.0.data is $order", ({ ours, theirs, order }) => {

@@ -61,7 +61,10 @@ interface Port {
   plugged: boolean;
 }
 
-/** A machine on one or more media. Each `open` is a separate program with its own sockets. */
+/**
+ * A machine on one or more media. Each `open` is a separate program with its own sockets. An interface with the address
+ * 127.0.0.1 is the loopback interface.
+ */
 export class Station implements Network {
   readonly #ports: Port[];
   readonly #open = new Set<StationNetwork>();
@@ -130,7 +133,7 @@ class StationNetwork implements OpenNetwork {
     const link: Link = {
       key: `eth${index}/IPv4`,
       zone: `eth${index}`,
-      isLoopback: false,
+      isLoopback: port.addresses[0] === "127.0.0.1",
       port: PORT,
       get addresses() {
         return port.addresses;
