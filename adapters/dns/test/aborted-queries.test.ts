@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it, vi } from "vitest";
 import { exchange } from "../src/net/exchange.js";
@@ -24,6 +25,21 @@ it("an exchange whose callback throws rejects, and closes its socket", async () 
   });
   await expect(exchanging).rejects.toBe(reason);
   expect(close).toHaveBeenCalledOnce();
+});
+
+it("a settled exchange closes its socket once, ignores later events, and leaves no listener on its signal", async () => {
+  const { signal } = new AbortController();
+  const [close, late] = [vi.fn(), vi.fn()];
+  const exchanging = exchange(signal, ({ reject, resolve, when }) => {
+    queueMicrotask(() => {
+      resolve("response");
+      reject(reason);
+      when(late)();
+    });
+    return close;
+  });
+  expect(await exchanging).toBe("response");
+  expect([close.mock.calls, late.mock.calls, getEventListeners(signal, "abort")]).toEqual([[[]], [], []]);
 });
 
 it("an aborted query of a target is not taken for a target without addresses", async () => {

@@ -14,6 +14,18 @@ describe("the names to try", () => {
     expect(candidates(name, { searchDomains, ndots })).toEqual(names);
   });
 
+  it.each([
+    ["orders.test", { searchDomains: ["test"], ndots: 5 }, ["orders.test.test", "orders.test"]],
+    [
+      "orders.xa.example",
+      { searchDomains: ["a.example"], ndots: 1 },
+      ["orders.xa.example", "orders.xa.example.a.example"],
+    ],
+    ["orders.x", { searchDomains: ["test"], ndots: 5, noTldQuery: true }, ["orders.x.test", "orders.x"]],
+  ])("the name %s is still searched with %j", (name, search, names) => {
+    expect(candidates(name, search)).toEqual(names);
+  });
+
   it("candidates that would be too long are left out", () => {
     const label = "x".repeat(60);
     const domain = `${label}.${label}.${label}`;
@@ -28,6 +40,7 @@ it.each([
   ["x".repeat(64), false],
   [`${"x.".repeat(126)}x`, true],
   [`${"x.".repeat(127)}x`, false],
+  [`${"x.".repeat(126)}x.`, true],
   ["", false],
   [".", false],
   ["a..b", false],

@@ -63,3 +63,27 @@ it.each([{ url: "10.0.0.53" }, { url: ["dns://10.0.0.53:53"] }, { url: ["10.0.0.
     expect(checkOptions({ name: "orders.example", ...option }).servers).toEqual([{ host: "10.0.0.53", port: 53 }]);
   },
 );
+
+it.each([
+  [{ name: "10.0.0.7" }, /dnsDiscovery: name .*@rollcall\/static/],
+  [{ url: ["10.0.0.53", "ns.example"] }, /url .*an IP address/],
+  [{ url: "10.0.0.dns://53" }, /url .*an IP address/],
+  [{ searchDomains: ["a.example", "a..b"] }, /searchDomains .*list of domains/],
+  [{ ndots: "1" }, /ndots .*whole number/],
+  [{ resolvConf: 7 }, /resolvConf .*path/],
+  [{ minPollMs: 2001, maxPollMs: 2000 }, /dnsDiscovery: minPollMs .*maxPollMs \(2000\)/],
+])("the error for the options %j says what is allowed", (options, advice) => {
+  expect(() => dnsDiscovery({ name: "orders.example", ...options } as DnsDiscoveryOptions)).toThrow(advice);
+});
+
+it("options at their limits are accepted, and an empty list turns the search domains off", () => {
+  const limits = { ndots: 0, minPollMs: 2000, maxPollMs: 2000, retransmitMs: 0.5, searchDomains: [] };
+  expect(dnsDiscovery({ name: "orders", ...limits }).describeQuery?.()).toContain("search domains: none");
+});
+
+it.each([
+  [{ port: 7337 }, 9500],
+  [{}, 18_500],
+])("a lookup with %j gets the time for its own timeout, which names the silent server", (options, timeoutMs) => {
+  expect(dnsDiscovery({ name: "orders", timeoutMs: 9000, ...options }).timeoutMs).toBe(timeoutMs);
+});

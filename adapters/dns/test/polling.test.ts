@@ -1,5 +1,6 @@
+import type { Answer } from "dns-packet";
 import { describe, expect, it } from "vitest";
-import { a, NXDOMAIN, SERVFAIL, soa, srv } from "./support/replies.js";
+import { a, aaaa, cname, NXDOMAIN, SERVFAIL, soa, srv } from "./support/replies.js";
 import type { Behaviour } from "./support/simulated-servers.js";
 import { SERVICE, World } from "./support/world.js";
 
@@ -87,5 +88,58 @@ describe("subscriptions", () => {
       message: expect.stringContaining("SERVFAIL"),
     });
     expect(world.servers.log).toHaveLength(2);
+  });
+});
+
+describe("the time of the next poll", () => {
+  const failing = { rcode: SERVFAIL };
+  const missing = (ttl: number) => ({ rcode: NXDOMAIN, authorities: [soa("example", ttl)] });
+  const four = (ttl: number) => ({ answers: [a("n", "10.1.0.1", ttl)] });
+  const service = (ttl: number, ...additionals: Answer[]) => ({ answers: [srv("n", "n", 1, { ttl })], additionals });
+
+  it.each<[string, Record<string, ReturnType<Behaviour>>, number]>([
+    ["the shorter TTL of both families", { A: four(20), AAAA: missing(12) }, 12],
+    ["the TTL of the one family that has one", { A: four(20), AAAA: {} }, 20],
+    ["five seconds if one family has failed", { A: four(20), AAAA: failing }, 5],
+    ["a shorter TTL although one family has failed", { A: four(2), AAAA: failing }, 2],
+    ["the TTL of an alias in the response", { A: { answers: [cname("n", "m", 7), a("m", "10.1.0.1")] }, AAAA: {} }, 7],
+    ["the TTL of an alias without addresses", { A: { ...missing(20), answers: [cname("n", "m", 7)] }, AAAA: {} }, 7],
+    ["pollMs if no SRV record and no TTL exist", { SRV: { rcode: NXDOMAIN } }, 9],
+    ["the TTL of a missing service", { SRV: missing(12) }, 12],
+    ["the TTL of a target's address", { SRV: service(20), A: four(12), AAAA: missing(20) }, 12],
+    ["five seconds if a response for a target has no TTL", { SRV: service(20), A: four(20), AAAA: {} }, 5],
+    ["five seconds if a query for a target has failed", { SRV: service(20), A: four(20), AAAA: failing }, 5],
+    ["the shortest TTL of additional addresses", { SRV: service(20, a("n", "10.1.0.1"), a("n", "10.1.0.2", 8)) }, 8],
+  ])("a subscription waits for %s", async (_, replies, seconds) => {
+    const world = new World(({ type }) => replies[type]);
+    world.subscribe({ name: "n", ...(replies.SRV ? {} : { port: 1 }), pollMs: 10_000, random: () => 0.99 });
+    await world.clock.advance(21_000);
+    const [, second] = world.servers.log.filter(({ type }) => type === (replies.SRV ? "SRV" : "A"));
+    expect(Math.round((second?.at as number) / 1000)).toBe(seconds);
+  });
+
+  it("a target is queried again as soon as its address has expired, and every five seconds while that fails", async () => {
+    const world = new World(({ type, at }) => (type === "SRV" ? service(60) : at < 1000 ? four(8) : failing));
+    world.subscribe({ name: "n", type: "A" });
+    await world.clock.advance(19_000);
+    const queries = world.servers.log.filter(({ type }) => type === "A");
+    expect(queries.map(({ at }) => Math.round(at / 1000))).toEqual([0, 8, 13, 18]);
+  });
+
+  it("an address is not taken from the cache at the moment at which it expires", async () => {
+    const world = new World(({ type }) => (type === "SRV" ? service(60) : four(8)));
+    const discovery = world.discovery({ name: "n", type: "A" });
+    await world.clock.settle(discovery.lookup());
+    await world.clock.advance(7999);
+    await world.clock.settle(discovery.lookup());
+    expect(world.servers.asked()).toEqual(["SRV n", "A n", "SRV n", "A n"]);
+  });
+
+  it("the IPv6 addresses of a target are cached, too, and all its additional addresses count", async () => {
+    const additionals = [aaaa("n", "fd00::1"), aaaa("n", "fd00::2")];
+    const world = new World(({ at }) => (at === 0 ? service(2, ...additionals) : service(2)));
+    const { listings } = world.subscribe({ name: "n" });
+    await world.clock.advance(3000);
+    expect([listings, world.servers.asked()]).toEqual([[["[fd00::1]:1", "[fd00::2]:1"]], ["SRV n", "SRV n"]]);
   });
 });

@@ -38,6 +38,24 @@ describe("a resolv.conf", () => {
     expect(parseResolvConf("")).toEqual(nothing);
   });
 
+  it.each([
+    ["search a.example # b.example", { searchDomains: ["a.example"] }],
+    ["search a.example;b.example c.example", { searchDomains: ["a.example"] }],
+    ["  search   a.example  a..b  ", { searchDomains: ["a.example"] }],
+    ["  nameserver \t 10.0.0.53", { servers: [{ host: "10.0.0.53", port: 53 }] }],
+    ["options ndots:12 attempts:10", { ndots: 12, attempts: 5 }],
+    ["options ndots:16", { ndots: 15 }],
+    ["options no-tld-query", { noTldQuery: true }],
+    ["options edns0 ndots:2x xndots:2 attempts:2x xattempts:2", {}],
+    ["sortlist rotate", {}],
+  ])("the line %j of a resolv.conf changes only %j", (line, changes) => {
+    expect(parseResolvConf(line)).toEqual({ ...parseResolvConf(""), ...changes });
+  });
+
+  it("the error for a resolv.conf without a valid server quotes each entry", () => {
+    expect(() => parseResolvConf("nameserver\nnameserver a b")).toThrow(/IP address, not "" or "a b"/);
+  });
+
   it("the last search or domain line of a resolv.conf counts", () => {
     expect(parseResolvConf("search a.example b.example\ndomain c.example").searchDomains).toEqual(["c.example"]);
   });
