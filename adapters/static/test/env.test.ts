@@ -39,6 +39,13 @@ describe("an environment variable", () => {
     await expect(staticDiscovery({ env }).lookup()).rejects.toMatchObject(failure);
   });
 
+  it("the error for a variable that is not set says how to set it, and that for invalid JSON has its cause", async () => {
+    await expect(staticDiscovery({ env }).lookup()).rejects.toThrow(/not set.*host:port/);
+    process.env[env] = "{";
+    const failure = { adapter: `static($${env})`, cause: expect.any(SyntaxError) };
+    await expect(staticDiscovery({ env }).lookup()).rejects.toMatchObject(failure);
+  });
+
   it("an invalid entry of an environment variable is reported with its position", async () => {
     process.env[env] = "a:1 b";
     const problems: DiscoveryError[] = [];

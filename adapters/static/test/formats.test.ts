@@ -1,4 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { looksLikeYaml } from "../src/formats/yaml-list.js";
+import { looksCutOff } from "../src/list-file.js";
 import { read } from "./read-file.js";
 
 // What Prometheus accepts and refuses is the verdict of `promtool check config` 2.42. The first files have the shapes
@@ -119,4 +121,64 @@ it.each([
   ["a.json", '[{ "host": "a" }, { "host": "b", "port": 2 }, { "host": "::1", "port": null }]'],
 ])("an entry of %s with a host and no port gets the default port", async (name, text) => {
   expect(await read(name, text)).toMatchObject({ listed: "a:7337 b:2 [::1]:7337", problems: [] });
+});
+
+describe("the choice of the format", () => {
+  it.each([
+    ["nodes", "a:1\n \t", false],
+    ["nodes", "a:1\r", false],
+    ["nodes", "a:1\nb:1 ", true],
+    ["nodes", '["a:1"]', false],
+    ["nodes", '["a:1",\n', true],
+    ["nodes.json.txt", "a:1\n", false],
+    ["nodes.yaml", '["a:1",\n', false],
+    ["nodes.yaml.txt", '["a:1",\n', true],
+    ["nodes.yml", '["a:1"]', false],
+  ])("whether the file %s with %j looks truncated is %s", (file, text, expected) => {
+    expect(looksCutOff(text, { name: "static", file })).toBe(expected);
+  });
+
+  it.each([
+    ["# nodes\n\n- a:1", true, true],
+    ['title\n  - "targets":[a:1]', true, true],
+    ["title\n'targets':", true, true],
+    ["[{labels: {}, 'targets':[a:1]}]", true, true],
+    ["{targets: [a:1]}", true, true],
+    ["instances:\n- a:1", false, true],
+    ["'instances': [a:1]", false, true],
+    ["instances:", false, true],
+    ["%YAML 1.2", false, true],
+    ["null", false, true],
+    ["[ 'a:1' ]", false, true],
+    ["[]", false, true],
+    ["null-1", false, false],
+    ["targets:1", false, false],
+    ["a:1 - b:1", false, false],
+    ["a.example: 1", false, false],
+    ["[::1]:1 {", false, false],
+    ["host,note\na,my targets: all", false, false],
+  ])("whether %j is YAML is %s, and %s in a file that is named so", (text, anywhere, ifNamed) => {
+    expect([looksLikeYaml(text), looksLikeYaml(text, true)]).toEqual([anywhere, ifNamed]);
+  });
+
+  it("JSON may have non-breaking blanks, as in a text that was copied from a web page", async () => {
+    expect((await read("a.json", '["a:1",\u00a0"b:2"]')).listed).toBe("a:1 b:2");
+  });
+
+  it("the option format overrides the name of the file", async () => {
+    expect((await read("a.json", "a:1\n", { format: "lines" })).listed).toBe("a:1");
+  });
+
+  it.each([
+    ["- a:1\n- host: b\n  host: c\n", /unique at line 3, column 3$/],
+    ["- a:1\n- [b:1]]\n", /[^\n] at line 2, column 8$/],
+  ])("the error for the YAML %j has its position, and later errors still have stack traces", async (text, message) => {
+    const { stackTraceLimit } = Error;
+    await expect(read("a.yml", text)).rejects.toMatchObject({
+      adapter: expect.stringContaining("a.yml"),
+      message: expect.stringMatching(message),
+      cause: expect.any(SyntaxError),
+    });
+    expect(Error.stackTraceLimit).toBe(stackTraceLimit);
+  });
 });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { staticDiscovery } from "../src/index.js";
 
 describe("a list in the program", () => {
@@ -75,4 +75,33 @@ describe("invalid options", () => {
       expect.objectContaining({ code: "INVALID_OPTION", message: expect.stringContaining(option) }),
     );
   });
+});
+
+it.each([
+  [{ file: 7 }, /staticDiscovery: file .*a path/],
+  [{ env: " " }, /env .*name of a variable/],
+  [{}, /file or env .*not both/],
+  [{ file: "a/*/nodes" }, /file .*only in its last part/],
+  [{ file: "*[z-a]" }, /file .*invalid range/],
+  [{ file: "nodes", pollMs: -1 }, /pollMs .*above 0/],
+  [{ file: "nodes", maxBytes: 0 }, /maxBytes/],
+  [{ file: "nodes", maxBytes: 2 ** 28 + 1 }, /maxBytes/],
+  [{ env: "NODES", format: "json" }, /format .*left out with env/],
+  [{ env: "NODES", settleMs: 1 }, /settleMs .*left out with env/],
+  [{ env: "NODES", maxBytes: 1 }, /maxBytes .*left out with env/],
+  [null, /a list of instances/],
+])("the error for the options %j says what is allowed", (options, advice) => {
+  expect(() => staticDiscovery(options as never)).toThrow(advice);
+});
+
+it.each([{ format: "auto" }, { maxBytes: 1 }, { maxBytes: 2 ** 28 }, { settleMs: 0.5 }, { env: undefined }])(
+  "a file may have the options %j",
+  (options) => expect(staticDiscovery({ file: "nodes ", ...options } as never).name).toBe("static(nodes )"),
+);
+
+it("a misspelt field of an instance in the program is reported", async () => {
+  const report = vi.fn();
+  const written = { host: "a", port: 1, wieght: 5 };
+  await staticDiscovery([written]).lookup({ report });
+  expect(report.mock.calls).toMatchObject([[{ message: expect.stringMatching(/wieght.*weight/) }]]);
 });

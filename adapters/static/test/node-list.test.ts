@@ -46,6 +46,26 @@ describe("lenient parsing", () => {
     expect(entriesOf(parseWords(`'["a:1", "b:2"]'`))).toEqual(["a:1", "b:2"]);
   });
 
+  it.each([
+    ["a:1,2", ["a:1", "2"]],
+    ["a:,2", ["a:", "2"]],
+    ["a,1,2", ["a:1", "2"]],
+    ["a1,1b,b1", ["a1", "1b", "b1"]],
+    ["web-1   80", ["web-1:80"]],
+  ])("a number is a port only after a host without one: %j has %j", (text, expected) => {
+    expect([entriesOf(parseLines(text)), entriesOf(parseWords(text))]).toEqual([expected, expected]);
+  });
+
+  it.each(["my node 80", "node 80 old", "a:1 is old", "a:1 :2"])("the line %j is one invalid entry", (text) => {
+    expect(entriesOf(parseLines(text))).toEqual([text]);
+  });
+
+  it("a variable with one line is never a table, and the lines of a table are numbered", () => {
+    expect(entriesOf(parseWords("host,port"))).toEqual(["host", "port"]);
+    expect(parseWords("host,port\r\na,1")).toMatchObject([{ entry: "a:1", where: "line 2" }]);
+    expect(parseWords("x\na,b\nc,d").at(-1)?.where).toBe("line 2");
+  });
+
   it("a sentence is one invalid entry", () => {
     expect(entriesOf(parseLines("server node-1 weight 5"))).toEqual(["server node-1 weight 5"]);
   });
@@ -92,6 +112,9 @@ describe("JSON", () => {
     ["[\n  {", true],
     ["[::1]:7337", false],
     ["[fe80::1]:7337\n", false],
+    [" null \n", true],
+    ["null-1", false],
+    ["a:1 # {", false],
     ["a:1", false],
     ["", false],
   ])("whether %j looks like JSON is %j", (text, expected) => {

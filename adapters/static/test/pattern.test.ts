@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type DiscoveryError, formatEndpoint, type Listing } from "@rollcall/core";
@@ -81,6 +81,31 @@ it("a file that was never readable is reported, and is a failure if nothing else
   expect([await lookup(), problems]).toEqual(["b:1", [expect.stringContaining("a.yml is not usable")]]);
   write("b.yml", "[]\n");
   await expect(lookup()).rejects.toMatchObject({ code: "MISCONFIGURED", retryable: true });
+});
+
+it("a file that was removed does not get its old instances back when it returns broken", async () => {
+  const { lookup, path, write } = scene({ "a.yml": group("a:1"), "b.yml": group("b:1") }, "*.yml", 1);
+  expect(await lookup()).toBe("a:1 b:1");
+  rmSync(path("a.yml"));
+  expect(await lookup()).toBe("b:1");
+  write("a.yml", "- targets: [a:2\n");
+  expect(await lookup()).toBe("b:1");
+});
+
+it("a file that cannot be read is reported once, while the others are followed", async ({ skip }) => {
+  skip(process.platform === "win32", "needs Unix for symbolic links");
+  const { path, problems, subscribe, write } = scene({ "b.yml": group("b:1") });
+  symlinkSync("nowhere", path("a.yml"));
+  const next = subscribe();
+  expect(await next()).toBe("b:1");
+  write("b.new", group("b:2"));
+  renameSync(path("b.new"), path("b.yml"));
+  expect([await next(), problems]).toEqual(["b:2", [expect.stringContaining("a.yml does not exist")]]);
+});
+
+it("a dot or a plus in a pattern stands for itself, and the pattern has to match the whole name", async () => {
+  const files = { "a+1.yml": "a:1\n", "aa1.yml": "b:1\n", "a+1-yml": "c:1\n", "xa+1.yml": "d:1\n" };
+  expect(await scene(files, "a+*.yml").lookup()).toBe("a:1");
 });
 
 it("an invalid target is reported with its file", async () => {

@@ -7,6 +7,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { readlink } from "node:fs/promises";
@@ -14,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "@rollcall/core";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { readSettled } from "../src/settled-file.js";
+import { asProblem, readSettled } from "../src/settled-file.js";
 
 const SETTLE_MS = 100;
 const KNOWN = "a:1\n";
@@ -151,6 +152,26 @@ describe("reading a file that changes", () => {
     expect(atMs).toBe(100 * SETTLE_MS);
   });
 
+  it("a file that never stops changing is not read while it looks incomplete", async () => {
+    const script = Object.fromEntries(Array.from({ length: 202 }, (_, n) => [n * 50, write(`a:${n + 1}`)]));
+    const reading = read(write("b:2"), { ...script, 10100: write("b:2\n") });
+    expect(await reading).toEqual({ text: "b:2\n", atMs: 101 * SETTLE_MS });
+  });
+
+  it.each([
+    ["was written long ago", -3600, undefined, 0],
+    ["has a time in the future", 3600, undefined, SETTLE_MS],
+    ["replaces a known one, and has an old time", -3600, "b:2\n", SETTLE_MS],
+  ])("the age of a file counts only for the first read: a file that %s", async (_, seconds, known, atMs) => {
+    const time = Date.now() / 1000 + seconds;
+    utimesSync(file, time, time);
+    const clock = new ScriptedClock({});
+    await new Promise<void>((resolve) => clock.schedule(5000, resolve));
+    const { signal } = new AbortController();
+    await readSettled({ name: "static", file, settleMs: SETTLE_MS, clock, signal, looksCutOff: () => false }, known);
+    expect(clock.now()).toBe(5000 + atMs);
+  });
+
   it("a read ends without a result when the signal aborts", async () => {
     const abort = new AbortController();
     expect(await read(write(""), { 200: () => abort.abort() }, abort.signal)).toEqual({ text: undefined, atMs: 200 });
@@ -170,5 +191,23 @@ describe("reading a file that changes", () => {
     symlinkSync("..data/nodes", file);
     expect(readFileSync(file, "utf8")).toBe(KNOWN);
     expect(await read(swap)).toEqual({ text: "b:2\n", atMs: SETTLE_MS });
+  });
+});
+
+it.each([
+  ["ENOTDIR", "MISCONFIGURED", true, /does not exist.*create it/],
+  ["EISDIR", "MISCONFIGURED", false, /is a directory/],
+  ["EACCES", "FORBIDDEN", false, /Allow reading it/],
+  ["EPERM", "FORBIDDEN", false, /Allow reading it/],
+  ["EIO", "UNAVAILABLE", true, /the system says EIO/],
+])("the error %s of the system is %s, and names the file and the cause", (systemCode, code, retryable, why) => {
+  const cause = Object.assign(new Error(`the system says ${systemCode}`), { code: systemCode });
+  const message = expect.stringMatching(new RegExp(`/etc/nodes.*${why.source}`));
+  expect(asProblem(cause, "static", "/etc/nodes")).toMatchObject({
+    code,
+    retryable,
+    adapter: "static",
+    cause,
+    message,
   });
 });
