@@ -152,6 +152,17 @@ describe("the names of an announcement", () => {
     expect(world.clock.pending).toBe(0);
   });
 
+  it("an announcement that is aborted while its host name is resolved sends nothing", async () => {
+    const world = new World();
+    const abort = new AbortController();
+    const discovery = world.discovery(world.station("10.0.0.7"), {}, () => new Promise(() => {}));
+    world.clock.schedule(100, () => abort.abort("enough"));
+    const announcing = discovery.announce({ host: "db.test", port: 7337 }, { signal: abort.signal });
+    await expect(world.clock.settle(announcing)).rejects.toBe("enough");
+    await world.clock.advance(5000);
+    expect(world.medium.log).toEqual([]);
+  });
+
   it("the resolver of the system returns a list of addresses", async () => {
     expect(await resolveBySystem("127.0.0.1")).toEqual(["127.0.0.1"]);
   });

@@ -60,8 +60,25 @@ describe("links", () => {
     expect(after?.identity !== before?.identity).toBe(again);
   });
 
+  it("an IPv6 link has to be reopened if its interface has a new number", () => {
+    const [before, after] = [2, 3].map(
+      (scopeid) => selectLinks({ eth0: [v6("fe80::7", scopeid)] }, undefined, "linux")[0],
+    );
+    expect(after?.identity).not.toBe(before?.identity);
+  });
+
+  it("an address without a valid netmask has no subnet, and an interface without addresses has no link", () => {
+    const links = selectLinks({ eth0: [v4("10.0.0.7"), { ...v4("10.9.0.7"), cidr: null }], eth1: undefined });
+    expect(links).toMatchObject([{ addresses: ["10.0.0.7", "10.9.0.7"], subnets: ["10.0.0.7/24"] }]);
+  });
+
+  it("an IPv4 link on Windows has the name of its interface as its zone", () => {
+    expect(selectLinks(MACHINE, ["docker0"], "win32")).toMatchObject([{ zone: "docker0" }]);
+  });
+
   it("missing interfaces are returned", () => {
     expect(missingInterfaces(MACHINE, ["eth0", "eth9", "10.0.0.99", "127.0.0.1"])).toEqual(["eth9", "10.0.0.99"]);
+    expect(missingInterfaces(MACHINE, ["fe80::7%eth0"])).toEqual([]);
     expect(missingInterfaces(MACHINE)).toEqual([]);
   });
 });

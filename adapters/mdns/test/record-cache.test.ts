@@ -99,6 +99,24 @@ describe("record cache", () => {
     expect([cache.leaving(TYPE), cache.leaving("other")]).toEqual([new Set([`b.${TYPE}`]), new Set()]);
   });
 
+  it("a record is not refreshed before the random time within its window", () => {
+    const cache = new RecordCache(() => 0.5, { added: () => {}, removed: () => {} });
+    cache.take(address("10.0.0.7", 100), 0);
+    expect([cache.refresh(80_999), cache.refresh(81_000)]).toEqual([[], [{ name: HOST, type: "A" }]]);
+  });
+
+  it("a query of another host before the window of a refresh does not replace that refresh", () => {
+    const { cache } = cacheOf(address("10.0.0.7", 100));
+    const { nextAt } = cache;
+    cache.asked({ name: HOST, type: "A" }, 79_999);
+    expect(questionTimes(cache, 100_000)[0]).toBe(nextAt);
+  });
+
+  it("a record that is sent again becomes the latest of its set", () => {
+    const { cache } = cacheOf(address("10.0.0.7"), address("10.0.0.8"), address("10.0.0.7"));
+    expect(cache.get(HOST, "A").map(({ data }) => data)).toEqual(["10.0.0.7", "10.0.0.8"]);
+  });
+
   it("a known answer has no cache-flush bit", () => {
     const { cache } = cacheOf(address("10.0.0.7"));
     expect(cache.knownAnswers({ name: HOST, type: "A" }, 0)).toEqual([{ ...address("10.0.0.7"), flush: false }]);

@@ -1,4 +1,4 @@
-import type { Listing } from "@rollcall/core";
+import type { DiscoveryRequest, Listing } from "@rollcall/core";
 import { removedFrom } from "@rollcall/core/internal";
 import { expect, it } from "vitest";
 import { type DnsRecord, response } from "../src/dns/message.js";
@@ -8,9 +8,11 @@ import { World } from "./support/world.js";
 it("only an instance that has sent a goodbye counts as removed on purpose, until it is back or a minute has passed", async () => {
   const world = new World();
   await using discovery = world.discovery(world.station("10.0.0.1"));
+  // As a balancer subscribes.
+  const request = { followsRemovals: true } as DiscoveryRequest;
   let last: Listing = [];
   const read = async () => {
-    for await (const listing of discovery.subscribe({ followsRemovals: true })) last = listing;
+    for await (const listing of discovery.subscribe(request)) last = listing;
   };
   read().catch(() => {});
   const after = async (answers: DnsRecord[], waitMs = 3000) => {

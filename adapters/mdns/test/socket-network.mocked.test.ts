@@ -298,7 +298,9 @@ describe("a discovery on the interfaces of the machine", () => {
   ])("a discovery with the options %j suggests the addresses %j for the node", async (options, linkAddresses) => {
     setInterfaces({ eth0, eth1 });
     await using discovery = mdnsDiscovery({ service: "orders", ...options });
-    expect(await discovery.addressHints?.()).toEqual({ linkAddresses });
+    expect(await discovery.addressHints?.({ port: 7337, signal: new AbortController().signal })).toEqual({
+      linkAddresses,
+    });
   });
 
   it("a discovery uses the port, the interfaces, the interval of polls and the clock of its options", async () => {

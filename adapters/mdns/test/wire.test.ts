@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type DnsRecord, query, response } from "../src/dns/message.js";
+import { type DnsRecord, query, response, type SrvData } from "../src/dns/message.js";
 import { MAX_PACKET_BYTES, packQuery } from "../src/dns/pack.js";
 import { compareSets, dataKey, questionSize, recordKey, recordSize } from "../src/dns/rdata.js";
 import { fromPacket } from "../src/dns/wire.js";
@@ -92,6 +92,12 @@ describe("messages", () => {
     expect(fromPacket(packet)?.answers).toMatchObject([{ type: "OTHER", data: "HINFO" }]);
   });
 
+  it("the largest valid TTL stays as it is", () => {
+    const raw = { name: "a.local", type: "A", class: "IN", ttl: 2 ** 31 - 1, data: "10.0.0.1" };
+    const packet = { type: "response", opcode: "QUERY", rcode: "NOERROR", answers: [raw] };
+    expect(fromPacket(packet)?.answers).toMatchObject([{ ttl: raw.ttl }]);
+  });
+
   it("a TTL with its top bit set is 0", async () => {
     const raw = { name: "a.local", type: "A", class: "IN", ttl: 2 ** 31, data: "10.0.0.1" };
     const packet = { type: "response", opcode: "QUERY", rcode: "NOERROR", answers: [raw] };
@@ -151,6 +157,36 @@ describe("order of record sets", () => {
     { ours: [six("fd00::1")], theirs: [six("FD00:0::0001")], order: 0 },
   ])("the order of $ours.0.data and $theirs.0.data is $order", ({ ours, theirs, order }) => {
     expect(Math.sign(compareSets(ours, theirs))).toBe(order);
+  });
+
+  const { srv, txt } = recordsOf("node-1");
+  const service = (data: Partial<SrvData>): DnsRecord => ({ ...srv, data: { ...srv.data, ...data } });
+  const texts = (...all: string[]): DnsRecord => ({ ...txt, data: all.map((text) => Buffer.from(text)) });
+
+  it.each([
+    ["the high byte of a port counts first", service({ port: 255 }), service({ port: 256 })],
+    ["the priority counts before the port", service({ port: 9 }), service({ priority: 1, port: 1 })],
+    [
+      "the length of a label counts before its letters",
+      service({ target: "z.local" }),
+      service({ target: "aa.local" }),
+    ],
+    ["the length of a string counts before its letters", texts("z"), texts("aa")],
+    ["the type counts before the data", texts("z"), service({})],
+    ["IPv4 comes before IPv6", a("255.0.0.1"), six("::1")],
+  ])("records are compared as they are on the wire: %s", (_, earlier, later) => {
+    expect([compareSets([earlier], [later]), compareSets([later], [earlier])].map(Math.sign)).toEqual([-1, 1]);
+  });
+
+  it("a dot at the end of a target does not change the order", () => {
+    expect(compareSets([service({ target: "a.local." })], [service({ target: "a.local" })])).toBe(0);
+  });
+
+  it("records with different data have different keys", () => {
+    const denying = (...rrtypes: string[]) => ({ ...nsec, data: { nextDomain: "a.local", rrtypes } }) as DnsRecord;
+    const other = (data: string): DnsRecord => ({ ...txt, type: "OTHER", data });
+    const records = [denying("A"), denying("AAAA"), other("HINFO"), other("MX"), texts("a", "b"), texts("ab")];
+    expect(new Set(records.map(recordKey)).size).toBe(records.length);
   });
 
   it("the order does not depend on TTLs or flags", async () => {
