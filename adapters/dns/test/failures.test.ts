@@ -124,6 +124,18 @@ describe("the error of a lookup", () => {
     expect((await failureOf(chain(9))).message).toMatch(/more than 8 \(orders\.example, 1\.test, .*CNAME/);
   });
 
+  it("the error for a later search domain has the failure of the earlier one as its cause", async () => {
+    const world = new World(({ name }) => (name === NAME ? good : { rcode: SERVFAIL }));
+    const { cause } = await failureOf(world, { name: "orders", searchDomains: ["a.test", "example"] });
+    expect(cause).toMatchObject({ message: expect.stringMatching(/SERVFAIL.*orders\.a\.test$/) });
+  });
+
+  it("a timeout of one target is the error, although another target has failed before", async () => {
+    const answers = ["refused", "silent"].map((target) => srv(NAME, target, 1));
+    const world = new World(({ name }) => ({ [NAME]: { answers }, refused: { rcode: REFUSED } })[name]);
+    expect((await failureOf(world, { port: undefined })).code).toBe("TIMED_OUT");
+  });
+
   it("the targets of SRV records have the whole timeout again after a silent search domain", async () => {
     const world = new World(({ name }) => (name === "orders" ? { answers: [srv(name, "n1.example", 1)] } : undefined));
     const error = await failureOf(world, { name: "orders", port: undefined, searchDomains: ["a.test"] });

@@ -8,10 +8,15 @@ import type { Deed } from "./support/simulated-servers.js";
 import { placesOf, SERVER, World } from "./support/world.js";
 
 /** The files and the name of the machine. A file without contents cannot be read. */
-const machine = vi.hoisted(() => ({ name: "box", hosts: "" as string | undefined, resolvConf: "" as string | Error }));
+const machine = vi.hoisted(() => ({
+  name: "box",
+  servers: [] as string[],
+  hosts: "" as string | undefined,
+  resolvConf: "" as string | Error,
+}));
 
 vi.mock("node:os", () => ({ hostname: () => machine.name }));
-vi.mock("node:dns", () => ({ getServers: () => ["10.0.0.8", "[fd00::8]:5353"] }));
+vi.mock("node:dns", () => ({ getServers: () => machine.servers }));
 vi.mock("node:fs", () => ({
   readFileSync(path: string, encoding: BufferEncoding) {
     if (machine.hosts === undefined || !/etc.hosts$/.test(path)) throw new Error("EACCES");
@@ -26,7 +31,7 @@ vi.mock("node:fs/promises", () => ({
 }));
 
 beforeEach(() => {
-  Object.assign(machine, { name: "box", hosts: "10.5.0.1 orders\n", resolvConf: "nameserver 10.0.0.1\n" });
+  Object.assign(machine, { name: "box", servers: [], hosts: "10.5.0.1 orders\n", resolvConf: "nameserver 10.0.0.1\n" });
   for (const name of ["LOCALDOMAIN", "RES_OPTIONS"]) vi.stubEnv(name, undefined);
   onTestFinished(() => void vi.unstubAllEnvs());
 });
@@ -85,11 +90,22 @@ describe("the configuration of the resolver", () => {
 
   it("a machine without a resolv.conf has the servers of Node.js, with their ports", async () => {
     machine.resolvConf = Object.assign(new Error("no such file"), { code: "ENOENT" });
+    machine.servers = ["10.0.0.8", "[fd00::8]:5353"];
     const servers = [
       { host: "10.0.0.8", port: 53 },
       { host: "fd00::8", port: 5353 },
     ];
     expect(await read()).toEqual({ servers, searchDomains: [], ndots: 1, preferTcp: false });
+  });
+
+  it("a lookup on a machine without any name server names the option url", async () => {
+    machine.resolvConf = Object.assign(new Error("no such file"), { code: "ENOENT" });
+    const { clock, servers } = new World();
+    const looking = clock.settle(createDiscovery({ name: "orders", clock }, servers.transport).lookup());
+    await expect(looking).rejects.toMatchObject({
+      code: "MISCONFIGURED",
+      message: expect.stringContaining("option url"),
+    });
   });
 
   it("a resolv.conf that cannot be read is a retryable failure with its cause", async () => {

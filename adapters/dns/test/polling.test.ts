@@ -120,7 +120,7 @@ describe("the time of the next poll", () => {
 
   it("a target is queried again as soon as its address has expired, and every five seconds while that fails", async () => {
     const world = new World(({ type, at }) => (type === "SRV" ? service(60) : at < 1000 ? four(8) : failing));
-    world.subscribe({ name: "n", type: "A" });
+    world.subscribe({ name: "n", type: "A", pollMs: 20_000 });
     await world.clock.advance(19_000);
     const queries = world.servers.log.filter(({ type }) => type === "A");
     expect(queries.map(({ at }) => Math.round(at / 1000))).toEqual([0, 8, 13, 18]);
@@ -142,4 +142,14 @@ describe("the time of the next poll", () => {
     await world.clock.advance(3000);
     expect([listings, world.servers.asked()]).toEqual([[["[fd00::1]:1", "[fd00::2]:1"]], ["SRV n", "SRV n"]]);
   });
+});
+
+it("a subscription reports a lasting problem once, and again if it comes back", async () => {
+  const failsAt = (at: number) => at < 3000 || at > 6000;
+  const world = new World(({ type, at }) => (type === "A" ? answering(1) : { rcode: failsAt(at) ? SERVFAIL : 0 }));
+  world.subscribe({ ...ADDRESSES, type: "both" });
+  await world.clock.advance(5000);
+  expect(world.problems).toHaveLength(1);
+  await world.clock.advance(5000);
+  expect(world.problems).toHaveLength(2);
 });
