@@ -72,6 +72,42 @@ describe("the names of columns", () => {
   });
 });
 
+describe("a second column that may have the hosts", () => {
+  it.each([
+    ["host,x\na,db.eu.example.\n", true],
+    ["host,x\na,db.example\n", false],
+    ["host,x\na,see db.eu.example\n", false],
+    ["host,x\na,v1.2.x3\n", false],
+    ["host,ip\n10.0.0.7,10.0.0.7\n", false],
+    ["host,ip\n10.0.0.7,\n", false],
+    ["host,zone\na,db.eu.example\n", false],
+    ["name,x,port\na,box,1\n", true],
+    ["name,x,port\na,old box,1\n", false],
+    ["name,x,port\na,1box,1\n", false],
+    ["name,x,port\na,box,1\nb,box,1\n", false],
+    ["x,y,port\n10.0.0.7,box,1\n", false],
+    ["x,name\n10.0.0.7,box\n", true],
+  ])("whether the second column of %j is reported is %s", async (text, isReported) => {
+    const report = /but column 2 .* may have them; name the right column host/;
+    expect((await read(text)).problems).toEqual(isReported ? matching(report) : []);
+  });
+});
+
+describe("lines above a header row", () => {
+  it.each([
+    ["Servers\nserver,port\na,1\n", "a:1", [1]],
+    ["Servers\nof today\nserver\n10.0.0.7\n", "10.0.0.7:9", [1, 2]],
+    ["Inventory 2024\n2024\nhost,port\na,1\n", "a:1", [1, 2]],
+    ["10.0.0.9\nhost,port\na,1\n", "a:1", [1]],
+    ["#1 of today\nhost,port\na,1\n", "a:1", []],
+    ["host,port\nhost,port\na,1\n", "a:1", []],
+    ["host,port\nhost,1\n", "host:1", [] as number[]],
+  ])("the text %j lists %j, and reports the lines %j", async (text, listed, lines) => {
+    const problems = matching(...lines.map((line) => new RegExp(`line ${line}: .*above the header`)));
+    expect(await read(text, "nodes.csv")).toMatchObject({ listed, problems });
+  });
+});
+
 describe("cells", () => {
   it.each([
     ["7337,00", "7337"],

@@ -5,6 +5,7 @@ import { ListBudget } from "@rollcall/core/adapter";
 import { describe, expect, it, vi } from "vitest";
 import { readYaml } from "../src/formats/yaml-list.js";
 import { staticDiscovery } from "../src/index.js";
+import { looksCutOff } from "../src/list-file.js";
 import { parseLines, someReadable } from "../src/node-list.js";
 import { read } from "./read-file.js";
 
@@ -48,6 +49,41 @@ describe("the option maxBytes", () => {
   });
 });
 
+describe("the limits of a list", () => {
+  /** Makes each entry and each value so large that only two fit into a list. */
+  function twoAtMost() {
+    const { spend } = ListBudget.prototype;
+    const sizes: Record<string, number> = { entries: 50_000, values: 750_000 };
+    return vi.spyOn(ListBudget.prototype, "spend").mockImplementation(function (this: ListBudget, what, count = 1) {
+      spend.call(this, what, count * (sizes[what] ?? 1));
+    });
+  }
+
+  const refusal = { code: "MISCONFIGURED", message: expect.stringMatching(/is not usable: the list has more than/) };
+
+  it("JSON with too many values is refused, and is not taken for a file that is still written", async () => {
+    using _ = twoAtMost();
+    const text = '["a:1", "b:1", "c:1"]';
+    expect(looksCutOff(text, { name: "static", file: "nodes" })).toBe(false);
+    await expect(read("nodes", text)).rejects.toMatchObject(refusal);
+  });
+
+  it("the files of a pattern share the limits, including the last instances of a broken file", async () => {
+    using _ = twoAtMost();
+    using folder = mkdtempDisposableSync(join(tmpdir(), "rollcall-static-"));
+    const discovery = staticDiscovery({ file: join(folder.path, "*"), settleMs: 1 });
+    const after = (name: string, text: string) => {
+      writeFileSync(join(folder.path, name), text);
+      return discovery.lookup();
+    };
+    expect(await after("a", "a:1\na:2\n")).toHaveLength(2);
+    await expect(after("b", "b:1\n")).rejects.toMatchObject(refusal);
+    expect(await after("b", "# none\n")).toHaveLength(2);
+    expect(await after("a", "{\n")).toHaveLength(2);
+    await expect(after("b", "b:1\n")).rejects.toMatchObject(refusal);
+  });
+});
+
 describe("long texts", () => {
   it("a text is given up if its first thousand entries are invalid, and the error names the first", () => {
     const entries = (...texts: string[]) => texts.map((entry, index) => ({ entry, where: `line ${index + 1}` }));
@@ -62,6 +98,11 @@ describe("long texts", () => {
       parseLines(`${"notes\n".repeat(count)}port,host\n1,10.0.0.7\n`).map(({ entry }) => entry);
     expect(below(99)).toContain("10.0.0.7:1");
     expect(below(100)).not.toContain("10.0.0.7:1");
+  });
+
+  it("a line of more than 65,536 characters is no header row", () => {
+    const first = (length: number) => parseLines(`${"port,host,".padEnd(length, "x")}\n1,10.0.0.7\n`)[0]?.entry;
+    expect([first(65_536), first(65_537)]).toEqual(["10.0.0.7:1", "port"]);
   });
 
   /** What the reading spends of its budget, by kind. */

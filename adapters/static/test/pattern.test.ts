@@ -113,6 +113,13 @@ it("an invalid target is reported with its file", async () => {
   expect([await lookup(), problems]).toEqual(["a:1", [expect.stringContaining("a.yml")]]);
 });
 
+it("the report of an invalid target keeps its code and its adapter", async () => {
+  const file = scene({ "a.yml": group("a:1, b") }).path("*.yml");
+  const problems: DiscoveryError[] = [];
+  await staticDiscovery({ file, settleMs: 1 }).lookup({ report: (problem) => problems.push(problem) });
+  expect(problems).toMatchObject([{ code: "MALFORMED_RECORD", adapter: `static(${file})`, cause: expect.any(Error) }]);
+});
+
 it("a missing directory is a retryable failure, and not an empty listing", async ({ skip }) => {
   skip(process.platform === "win32", "needs Unix for removing a directory that is watched");
   const { lookup, path, subscribe } = scene({ "a.yml": group("a:1") });
