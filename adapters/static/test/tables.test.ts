@@ -150,3 +150,11 @@ describe.each([",", ";", "\t"])("a table with the separator %j", (separator) => 
     expect(await read("nodes.csv", text)).toMatchObject({ listed: "a:1 b:2", problems: [] });
   });
 });
+
+it.each(["Servers\nupdated", "Server list\nof today"])(
+  "a title of two lines, %j, does not hide a header above names",
+  async (title) => {
+    const { listed } = await read("nodes.csv", Buffer.from(`${title}\nhost,port\na.example.com,7400\n`));
+    expect(listed).toBe("a.example.com:7400");
+  },
+);

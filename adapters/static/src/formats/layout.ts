@@ -87,7 +87,7 @@ function isTitle(cells: Cells, below: readonly Cells[]): boolean {
   const known = cells.filter(isKnownName).length;
   if (known !== 1) return false;
   const data = below.findIndex((row) => row.some(isSureAddress));
-  return below.slice(0, data < 0 ? 1 : data).some((row) => {
+  return below.slice(0, data < 0 ? undefined : data).some((row) => {
     const names = namesOf(row).filter(isKnownName);
     return names.length > 1 || (data >= 0 && names.length > 0);
   });
