@@ -168,7 +168,7 @@ describe("the file of the option resolvConf", () => {
     expect(world.servers.log.map(({ way, name }) => `${way} ${name}`)).toEqual(["udp orders", "udp orders.a.example"]);
   });
 
-  it("the file is not read if the option servers is set", async () => {
+  it("the file is not read if the option url is set", async () => {
     const world = new World(() => ({}));
     await world.lookup({ ...options, resolvConf: "/" });
     expect(world.servers.asked()).toEqual(["A orders"]);

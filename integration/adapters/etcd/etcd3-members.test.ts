@@ -1,7 +1,7 @@
 import { Etcd3 } from "etcd3";
 import { expect, it, onTestFinished } from "vitest";
 import { hostsOf, membersOf } from "../../../adapters/etcd/src/api/etcd3-members.ts";
-import { FakeEtcd, PATHS } from "./support/fake-etcd.js";
+import { FakeEtcd, PATHS } from "../../../adapters/etcd/test/support/fake-etcd.ts";
 
 // The views depend on private parts of the package, so this test uses the real client.
 it("the view of one member logs in there, sends all requests there, and logs in again when its token expires", async () => {

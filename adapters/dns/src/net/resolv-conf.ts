@@ -37,7 +37,7 @@ export async function readResolvConf(file: string, name: string): Promise<Resolv
   } catch (cause) {
     const { code, message } = cause as NodeJS.ErrnoException;
     if (code === "ENOENT") return { ...DEFAULTS, servers: getServers().map((text) => parseEndpoint(text, DNS_PORT)) };
-    const what = `${name}: cannot read ${file} (${message}); set the option resolvConf or servers.`;
+    const what = `${name}: cannot read ${file} (${message}); set the option resolvConf or url.`;
     throw new DiscoveryError("MISCONFIGURED", what, { adapter: name, retryable: true, cause });
   }
 }
