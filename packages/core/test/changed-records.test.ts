@@ -75,6 +75,23 @@ describe("a registry that names the changed record", () => {
     expect(seen.at(-1)).toBe("a:1,b:1,new:1");
   });
 
+  it("is asked only for the named record if that keeps its id", async () => {
+    const { clock, records, registry, reads } = await world();
+    for (const port of [1, 2]) {
+      records.set("c", { host: "c", port, id: "web-0" });
+      registry.hint("c");
+      await clock.advance(200);
+    }
+    expect(reads).toEqual(["c", "c"]);
+  });
+
+  it("is asked for all records if only one of two named records is missing", async () => {
+    const { clock, registry, reads } = await world();
+    for (const key of ["a", "lost"]) registry.hint(key);
+    await clock.advance(200);
+    expect(reads).toEqual(["a,lost", "all"]);
+  });
+
   it("is polled on time for expired records and lost hints, although other hints keep coming", async () => {
     const { clock, records, registry, reads, seen } = await world();
     records.set("c", "c:1").delete("b");

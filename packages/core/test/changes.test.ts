@@ -120,3 +120,39 @@ describe("a registry that reports changes without the listing", () => {
     expect(() => defineDiscovery(definition)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
   });
 });
+
+describe("the iteration over the changes of a registry", () => {
+  it("is reported as ended if it ends by itself, and is followed by a lookup", async () => {
+    const { clock, lookups, problems } = world(async function* () {});
+    await clock.advance(1_000);
+    expect(problems).toMatchObject([{ code: "ENDED", adapter: "x" }]);
+    expect(lookups).toEqual([0, 100]);
+  });
+
+  it("is aborted without a report before it starts again, and goes on if its hints explain the changes", async () => {
+    const signals: AbortSignal[] = [];
+    const events = new EventEmitter();
+    const { clock, problems, state } = world(({ signal }) => {
+      signals.push(signal);
+      return on(events, "change", { signal });
+    });
+    await clock.advance(1_000);
+    state.nodes = ["b:1"];
+    events.emit("change");
+    await clock.advance(1_000);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([false]);
+    state.nodes = ["c:1"];
+    await clock.advance(5_000);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+    expect(problems).toEqual([]);
+  });
+
+  it("is reported again if it fails for another reason", async () => {
+    const reasons = ["refused", "refused", "forbidden"];
+    const { clock, problems } = world(() => {
+      throw new Error(reasons.shift() ?? "forbidden");
+    });
+    await clock.advance(30_000);
+    expect(problems.map(({ message }) => message)).toEqual(["x: refused", "x: forbidden"]);
+  });
+});

@@ -35,6 +35,25 @@ describe("definition of a discovery", () => {
     expect(define).toThrow(new RegExp(`: ${field} must be `));
   });
 
+  it.each<[object, RegExp]>([
+    [{ name: "" }, /^defineDiscovery: name must be a string/],
+    [{ lookup: undefined }, /^x: lookup or subscribe must be a function/],
+    [{ checkMs: 0 }, /checkMs must be more than 0 ms/],
+    [{ minPollMs: 300_001 }, /minPollMs must be at most maxPollMs \(300000\)/],
+    [{ defaultPort: 65_536 }, /defaultPort must be a port/],
+    [{ changes: never, subscribe: never }, /changes must be combined with lookup, and not with subscribe/],
+    [{ lookupRecords: never }, /lookupRecords must be combined with changes/],
+    [{ registration: { register: never } }, /registration\.unregister must be a function/],
+    [{ registration: { register: never, unregister: never, timeoutMs: 0 } }, /registration\.timeoutMs must be more/],
+    [{ registration: { register: never, unregister: never, renewMs: 0 } }, /registration\.renewMs must be more/],
+  ])("the error for %o says what is needed: %s", (fields, words) => {
+    expect(() => defineDiscovery({ name: "x", lookup, ...fields })).toThrow(words);
+  });
+
+  it("minPollMs can equal maxPollMs, and timeoutMs shows in the discovery", () => {
+    expect(defineDiscovery({ name: "x", lookup, minPollMs: 7, maxPollMs: 7, timeoutMs: 1 }).timeoutMs).toBe(1);
+  });
+
   it("an undefined option gets its default", async () => {
     const definition = { name: "x", lookup, pollMs: undefined, timeoutMs: undefined } as unknown as DiscoveryDefinition;
     expect(endpoints(await defineDiscovery(definition).lookup())).toEqual(["a:1"]);

@@ -21,3 +21,23 @@ it("the counts of keys are those of the latest list, whatever came before", asyn
   });
   await fc.assert(property);
 });
+
+it.each([
+  ["abc", "abc", "", ""],
+  ["abc", "xabcy", "", "xy"],
+  ["xabcy", "abc", "xy", ""],
+  ["abcde", "aebcd", "e", "e"],
+  ["abcde", "acdeb", "b", "b"],
+])("%s becomes %s without %j and with %j", (before, after, taken, added) => {
+  expect(changesBetween([...before], [...after])).toEqual({ taken: [...taken], added: [...added] });
+});
+
+it.each([
+  [99, 0],
+  [100, 1],
+])(
+  "after %i differences, %i of the unchanged items count as replaced, which limits the searches",
+  (count, replaced) => {
+    expect(changesBetween([...Array(count).keys(), -1], [-1]).added).toHaveLength(replaced);
+  },
+);

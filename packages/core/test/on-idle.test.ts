@@ -67,6 +67,38 @@ describe("onIdle", () => {
     expect(problems).toEqual([expect.stringContaining("onIdle")]);
   });
 
+  it("keeps a request from starting that was aborted while it waited", async () => {
+    const closed = Promise.withResolvers<void>();
+    const { discovery, taken } = world({ onIdle: () => closed.promise });
+    await discovery.lookup();
+    const abort = new AbortController();
+    const next = discovery.lookup({ signal: abort.signal });
+    abort.abort("left");
+    await expect(next).rejects.toBe("left");
+    closed.resolve();
+    expect(await taken()).toEqual(["lookup"]);
+  });
+
+  it("is called once for an aborted lookup that ends soon, which leaves no timer", async () => {
+    const response = Promise.withResolvers<string[]>();
+    const { clock, discovery, taken } = world({ lookup: () => response.promise });
+    const abort = new AbortController();
+    void discovery.lookup({ signal: abort.signal }).catch(() => {});
+    await clock.advance(0);
+    abort.abort();
+    await clock.advance(249);
+    expect(await taken()).toEqual([]);
+    response.resolve([]);
+    expect([await taken(), clock.pending]).toEqual([["idle"], 0]);
+  });
+
+  it("is called after a withdrawal that fails", async () => {
+    const registration = { register: async () => {}, unregister: () => Promise.reject(new Error("down")) };
+    const { discovery, taken } = world({ registration });
+    await expect((await discovery.announce?.(SELF))?.[Symbol.asyncDispose]()).rejects.toThrow("down");
+    expect(await taken()).toEqual(["idle"]);
+  });
+
   it("is called although a lookup hangs, and again when that lookup ends", async () => {
     const response = Promise.withResolvers<string[]>();
     const { clock, discovery, taken } = world({ lookup: () => response.promise });
