@@ -190,13 +190,18 @@ describe("the result of register", () => {
       registration: { register: async () => result, unregister: async () => {} },
     });
 
-  it.each(["OK", 1, { acknowledged: true }, [{ affectedRows: 1 }], connection])(
-    "is no instance: %#",
-    async (result) => {
-      await using announcement = await registering(result).announce(self);
-      expect(announcement.instance).toEqual(self);
-    },
-  );
+  it.each([
+    "OK",
+    1,
+    { acknowledged: true },
+    [{ affectedRows: 1 }],
+    connection,
+    { host: "a b", port: 1 },
+    { host: "db" },
+  ])("is no instance: %#", async (result) => {
+    await using announcement = await registering(result).announce(self);
+    expect(announcement.instance).toEqual(self);
+  });
 
   it("is the instance if it has a host and a port", async () => {
     await using announcement = await registering({ ...self, id: "7" }).announce(self);

@@ -83,3 +83,14 @@ describe("inMemoryDiscovery", () => {
     expect(discovery.listing).toEqual([{ host: "a", port: 1, id: "2" }]);
   });
 });
+
+it("an in-memory discovery shows a change of readiness, except that of a replaced announcement", async () => {
+  await using memory = inMemoryDiscovery();
+  const old = await memory.announce({ host: "a", port: 1, id: "old" });
+  const current = await memory.announce({ host: "a", port: 1, id: "new" });
+  await current.setReady?.(false);
+  await old.setReady?.(false);
+  expect(memory.listing).toEqual([{ host: "a", port: 1, id: "new", metadata: { ready: "false" } }]);
+  await current[Symbol.asyncDispose]();
+  expect(memory.listing).toEqual([]);
+});

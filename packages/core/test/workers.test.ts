@@ -1,7 +1,7 @@
 import { VirtualClock } from "@rollcall/testkit";
 import { expect, it, onTestFinished } from "vitest";
-import { type AddressRecords, isReady, registrationByAddress } from "../src/adapter/index.js";
-import { defineDiscovery, formatEndpoint, type ServiceInstance } from "../src/index.js";
+import { type AddressRecords, isReady, isWorker, registrationByAddress } from "../src/adapter/index.js";
+import { defineDiscovery, formatEndpoint, type ServiceInstance, unreadable } from "../src/index.js";
 
 const TTL_MS = 15_000;
 
@@ -9,7 +9,7 @@ const TTL_MS = 15_000;
  * A registry with one record for each address. `beforeWrite` can delay the writes of the service that clients read,
  * and `afterWrite` can lose the response to a write.
  */
-function registry() {
+function registry({ hasIndex = true } = {}) {
   const clock = new VirtualClock();
   const rows = new Map<string, { suffix: string; self: ServiceInstance; writer: string; until: number }>();
   const state = {
@@ -22,6 +22,7 @@ function registry() {
     [...rows.values()].filter((row) => row.suffix === suffix && row.until > clock.now()).map(({ self }) => self);
   const recordsOf = (suffix: string): AddressRecords => ({
     async lookup({ hosts }) {
+      if (!hasIndex) return [unreadable("A record is no JSON."), ...listed(suffix)];
       const found = listed(suffix).filter(({ host }) => !hosts || (hosts.first <= host && host <= hosts.last));
       state.recordsRead += found.length;
       return found;
@@ -198,4 +199,42 @@ it("what a worker reads does not grow with the number of machines", async () => 
     return world.recordsRead;
   };
   expect(await recordsReadBeside(20)).toBe(await recordsReadBeside(0));
+});
+
+it.each([
+  ["10.0.0.7:80:worker-12", true],
+  ["10.0.0.7:81:worker-12", false],
+  ["10.0.0.7:80:worker-12b", false],
+  ["10.0.0.7:80:worker-", false],
+  [undefined, false],
+])("an instance at 10.0.0.7:80 with the id %s is a worker: %s", (id, expected) => {
+  expect(isWorker({ host: "10.0.0.7", port: 80, ...(id && { id }) })).toBe(expected);
+});
+
+it("a worker whose own record has expired registers again, and closes both of its registrations at the end", async () => {
+  const calls: string[] = [];
+  const self = { host: "10.0.0.7", port: 80, id: "10.0.0.7:80:worker-1" };
+  const registration = registrationByAddress(self, "writer", (suffix) => {
+    const step = (name: string) => async () => calls.push(`${name} orders${suffix}`) < 0;
+    const [register, update, renew, unregister] = [step("register"), step("update"), step("renew"), step("unregister")];
+    return {
+      lookup: async () => [],
+      registration: () => ({ renewMs: 70, register, update, renew, unregister, close: step("close") }),
+    };
+  });
+  expect([registration.renewMs, await registration.renew?.(self, {} as never)]).toEqual([70, false]);
+  await registration.close?.(self, {} as never);
+  expect(calls).toEqual(["renew orders#workers", "close orders#workers", "close orders"]);
+});
+
+it("workers follow only their own records in a registry that returns all records, also unreadable ones", async () => {
+  const acme = registry({ hasIndex: false });
+  await acme.worker(1, { host: "10.0.0.6", version: "other host" });
+  await acme.worker(1, { port: 79, version: "other port" });
+  await acme.worker(3, { version: "later" });
+  await acme.worker(2);
+  const { writes } = acme;
+  await acme.clock.advance(2 * TTL_MS);
+  expect(acme.listed("").map(({ metadata }) => metadata?.version)).toEqual(["other host", "other port", "1"]);
+  expect(acme.writes).toBe(writes);
 });
