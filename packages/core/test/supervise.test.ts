@@ -448,3 +448,30 @@ describe("a discovery that has worked, and is then refused,", () => {
     expect(seen.slice(4)).toEqual([8_000, 500, 1_000]);
   });
 });
+
+it("the first listing has 5 s more than the longest timeoutMs of all sources", async () => {
+  const { a, clock, options } = world();
+  const silent = { ...scriptedSource({ clock }).discovery, timeoutMs: 40_000 };
+  await using supervised = supervise({ ...silent, sources: [a, silent] }, options);
+  new Consumer(supervised.subscribe());
+  await clock.advance(45_000);
+  expect(supervised.status.lastError).toMatchObject({
+    code: "TIMED_OUT",
+    message: expect.stringMatching(/first listing.* 45000 ms/),
+  });
+});
+
+it("the listing in the status stays the same object until it changes", async () => {
+  const { clock, source, discovery } = supervised();
+  new Consumer(discovery.subscribe());
+  await clock.advance(0);
+  source.current.push(["a:1"]);
+  source.current.end();
+  await clock.advance(0);
+  const { listing } = discovery.status;
+  await clock.until(() => source.open === 1);
+  source.current.push(["a:1"]);
+  await clock.advance(0);
+  expect([discovery.status.state, discovery.status.listing === listing]).toEqual(["live", true]);
+  await discovery[Symbol.asyncDispose]();
+});
