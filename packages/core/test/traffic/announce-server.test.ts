@@ -110,6 +110,7 @@ describe("the address of a server", () => {
     [{}, { host: { interface: "eth0" } }, undefined],
     [{}, { port: 31_080 }, undefined],
     [{ host: "10.0.0.7" }, {}, undefined],
+    [{ port: 31_080 }, {}, undefined],
   ])("with the hints %j and the options %j is announced with the wildcard %s", async (hints, options, wildcard) => {
     const server = await onAllAddresses();
     vi.spyOn(thisMachine, "addresses").mockReturnValue([{ address: "10.0.0.7", interface: "eth0", isInternal: false }]);
@@ -131,6 +132,24 @@ describe("the address of a server", () => {
     const { instance } = await acme.clock.settle(acme.announce(server));
     expect([instance.host, acme.report.mock.calls.length]).toEqual(["127.0.0.1", 1]);
     await expect(acme.clock.settle(acme.announce(server, { host: { family: 4 } }))).rejects.toThrow("has no address");
+  });
+
+  it.each([
+    [{}, 31_080],
+    [{ port: 81 }, 81],
+  ])("has, with a port of the platform and the options %j, the port %i", async (options, port) => {
+    const acme = registry({ host: "10.0.0.7", port: 31_080 });
+    expect((await acme.announce(await onAllAddresses(), options)).instance).toEqual({ host: "10.0.0.7", port });
+  });
+
+  it("is reported as missing while the search goes on, and then fails the start with advice for a server", async () => {
+    const [server, acme] = [await onAllAddresses(), registry()];
+    vi.spyOn(thisMachine, "addresses").mockReturnValue([]);
+    await expect(acme.clock.settle(acme.announce(server, { host: "10.0.0.0/8" }))).rejects.toMatchObject({
+      code: "MISCONFIGURED",
+      message: expect.stringMatching(/^announceServer: .*the option host/),
+    });
+    expect(acme.report.mock.calls).toMatchObject([[{ message: expect.stringContaining("has no address yet") }]]);
   });
 
   it("is that of the options behind a port mapping", async () => {
