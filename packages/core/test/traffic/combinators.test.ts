@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { entriesOf } from "../../src/adapter/index.js";
 import { type Listing, merge, type ServiceDiscovery, type ServiceInstance } from "../../src/index.js";
-import { doubtLosses, prefer } from "../../src/traffic/index.js";
+import { type DoubtOptions, doubtLosses, prefer } from "../../src/traffic/index.js";
 import { world } from "../support/world.js";
 
 const at = (host: string, metadata: Record<string, string> = {}): ServiceInstance => ({ host, port: 9, metadata });
@@ -23,9 +23,9 @@ function followed(discovery: ServiceDiscovery) {
 }
 
 describe("doubtLosses", () => {
-  async function doubting(first: string) {
+  async function doubting(first: string, more: DoubtOptions = {}) {
     const { a: source, clock, options } = world();
-    const seen = followed(doubtLosses(source, options));
+    const seen = followed(doubtLosses(source, { ...options, ...more }));
     const list = async (hosts: string, thenMs = 0) => {
       source.set([...hosts].map((host) => at(host)));
       await clock.advance(thenMs);
@@ -40,6 +40,104 @@ describe("doubtLosses", () => {
     expect(await list("", 29_000)).toBe("a?b?c?");
     await clock.advance(1_001);
     expect([seen.hosts, seen.reports]).toEqual(["", [expect.stringContaining("3 of 3 instances have vanished")]]);
+  });
+
+  it.each<[string, DoubtOptions, [hosts: string, thenMs: number][], string, reports: number]>([
+    ["lets exactly half go at once", {}, [["ab", 0]], "ab", 0],
+    ["keeps nothing with a graceMs of 0", { graceMs: 0 }, [["", 0]], "", 0],
+    ["keeps instances until just before graceMs", { graceMs: 70 }, [["a", 69]], "ab?c?d?", 1],
+    ["keeps no instance at graceMs", { graceMs: 70 }, [["a", 70]], "a", 1],
+    [
+      "adds up losses within 5 s",
+      {},
+      [
+        ["abc", 2_500],
+        ["ab", 2_500],
+        ["a", 0],
+      ],
+      "ab?c?d?",
+      1,
+    ],
+    [
+      "does not add up losses that are further apart",
+      {},
+      [
+        ["ab", 5_001],
+        ["a", 0],
+      ],
+      "a",
+      0,
+    ],
+    [
+      "doubts a further loss after 5 s",
+      {},
+      [
+        ["a", 0],
+        ["abc", 5_000],
+        ["ab", 0],
+      ],
+      "abc?d?",
+      1,
+    ],
+    [
+      "doubts no small loss after more than 5 s",
+      {},
+      [
+        ["a", 3_000],
+        ["abc", 2_001],
+        ["ab", 0],
+      ],
+      "abd?",
+      1,
+    ],
+    [
+      "waits for the size before the first loss",
+      {},
+      [
+        ["a", 10_000],
+        ["", 0],
+        ["xyz", 0],
+      ],
+      "a?b?c?d?xyz",
+      1,
+    ],
+    [
+      "forgets the size before an earlier doubt",
+      {},
+      [
+        ["a", 40_000],
+        ["", 0],
+        ["x", 0],
+      ],
+      "x",
+      2,
+    ],
+    [
+      "does not doubt a loss twice",
+      { graceMs: 70 },
+      [
+        ["a", 70],
+        ["x", 0],
+      ],
+      "x",
+      1,
+    ],
+  ])("%s", async (_, options, steps, hosts, reports) => {
+    const { list, seen } = await doubting("abcd", options);
+    for (const step of steps) await list(...step);
+    expect([seen.hosts, seen.reports.length]).toEqual([hosts, reports]);
+  });
+
+  it("keeps the id and the metadata of a doubted instance, and leaves no timer after its subscriber", async () => {
+    const { a: source, clock, options } = world();
+    source.set([{ ...at("a", { zone: "z" }), id: "one" }]);
+    const listings = doubtLosses(source, options).subscribe()[Symbol.asyncIterator]();
+    await listings.next();
+    source.set([]);
+    expect((await listings.next()).value).toEqual([{ ...at("a", { zone: "z", doubted: "true" }), id: "one" }]);
+    await listings.return?.();
+    await clock.advance(0);
+    expect(clock.pending).toBe(0);
   });
 
   it("keeps those that have not returned while others do", async () => {

@@ -94,6 +94,22 @@ it("a failed source of merge neither overrides a working one, nor brings a withd
   expect(await list()).toBe("xy");
 });
 
+it("a failed source of merge keeps its removals, except those that a working source knows better", async () => {
+  const { a, list } = watching((source, { a, options }) => merge([a, source], options));
+  a.set(["w:9", serving("x:9"), serving("y:9")]);
+  await list();
+  a.outage = new Error("refused");
+  expect([await list(), await list(removed("w"), removed("x"))]).toEqual(["w", "y"]);
+});
+
+it("a removed instance that still serves gets no calls beside doubted instances, and gets them afterwards", async () => {
+  const { clock, list } = watching();
+  await list("a", "b", "c");
+  expect(await list(serving("a"))).toBe("bc");
+  await clock.advance(30_000);
+  expect(await list(serving("a"))).toBe("a");
+});
+
 it("a ready that is written beside the metadata counts, and an unclear one is reported", async () => {
   const { list, reports } = watching();
   const written = [
