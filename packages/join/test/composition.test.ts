@@ -57,6 +57,27 @@ describe("schedulers from a container", () => {
     expect(defaults.resolve(JOIN_TOKENS.clock)).toBe(systemClock);
   });
 
+  it("a given part replaces a default, and yields to what the container or a parent has", () => {
+    const child = container.createChildContainer();
+    const limits = { spreadMs: 7 };
+    registerJoinDefaults(child, { limits, selfId: "me", clock: systemClock });
+    const parts = [child.resolve(JOIN_TOKENS.limits), child.resolve(JOIN_TOKENS.selfId)];
+    expect([...parts, child.resolve(JOIN_TOKENS.clock) === clock]).toEqual([limits, "me", true]);
+  });
+
+  it("a given part yields to the application's container, but not to the defaults of a system", () => {
+    const system = container.createChildContainer();
+    registerJoinDefaults(system, { selfId: "default", limits: { spreadMs: 1 } });
+    const own = system.createChildContainer().registerInstance(Symbol.for("@rollcall/join.application"), container);
+    registerJoinDefaults(own, { selfId: "me", clock: systemClock });
+    const parts = [own.resolve(JOIN_TOKENS.selfId), own.resolve(JOIN_TOKENS.limits)];
+    expect([...parts, own.resolve(JOIN_TOKENS.clock) === clock]).toEqual(["me", { spreadMs: 1 }, true]);
+  });
+
+  it("the tokens are the same in each copy of the package", () => {
+    for (const [name, token] of Object.entries(JOIN_TOKENS)) expect(token).toBe(Symbol.for(`@rollcall/join.${name}`));
+  });
+
   it("the given container stays unchanged", () => {
     createJoinScheduler(container);
     expect(container.isRegistered(JOIN_TOKENS.policy, true)).toBe(false);
