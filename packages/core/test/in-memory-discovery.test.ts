@@ -94,3 +94,12 @@ it("an in-memory discovery shows a change of readiness, except that of a replace
   await current[Symbol.asyncDispose]();
   expect(memory.listing).toEqual([]);
 });
+
+it("an in-memory discovery is named memory, fails as unavailable, and refuses an unknown option", async () => {
+  await using memory = inMemoryDiscovery(["a"], { defaultPort: 7 });
+  const listings = memory.subscribe()[Symbol.asyncIterator]();
+  expect((await listings.next()).value).toEqual([{ host: "a", port: 7 }]);
+  memory.fail();
+  await expect(listings.next()).rejects.toMatchObject({ code: "UNAVAILABLE", adapter: "memory" });
+  expect(() => inMemoryDiscovery([], { port: 7 } as never)).toThrow(/inMemoryDiscovery.*port/);
+});

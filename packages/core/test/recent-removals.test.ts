@@ -90,6 +90,15 @@ describe("the removals in a listing", () => {
     expect(read(entries)).toEqual({ listed: ["a:1"], gone: ["b:1"], serving: ["c:1"] });
   });
 
+  it("survive when another copy of the package normalizes the listing again", () => {
+    const listing = Object.freeze([{ host: "a", port: 1 }]);
+    const removals = { gone: [{ host: "b", port: 1 }], serving: [{ host: "c", port: 1 }] };
+    Reflect.get(globalThis, Symbol.for("@rollcall/core.removals")).set(listing, removals);
+    const ofOtherCopy = { [Symbol.for("@rollcall/core.isRemoval")]: true, instance: "d:1", isServing: false };
+    expect(read(listing)).toEqual({ listed: ["a:1"], gone: ["b:1"], serving: ["c:1"] });
+    expect(read([ofOtherCopy as never]).gone).toEqual(["d:1"]);
+  });
+
   it("are not reported if they are malformed", () => {
     const problems: Error[] = [];
     normalizeListing([removed("no port")], { name: "x", report: (problem) => problems.push(problem) });

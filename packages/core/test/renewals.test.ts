@@ -142,6 +142,16 @@ describe("a call of a registration", () => {
     expect(events).toEqual(calls);
   });
 
+  it("to close waits for a write that has ignored its timeout, and for the removal after it", async () => {
+    const { announce, clock, events, steps } = registry({ renew() {}, close() {} }, { timeoutMs: 700 });
+    steps.renew = () => sleep(clock, 5_000);
+    const announcement = await announce();
+    await clock.advance(5_000);
+    await clock.settle(Promise.allSettled([announcement[Symbol.asyncDispose]()]));
+    await clock.advance(10_000);
+    expect(events).toEqual(["register 0", "renew 4750", "unregister 5700", "unregister 9750", "close 9750"]);
+  });
+
   it("to close follows a removal that fails", async () => {
     const { announce, events } = registry({ unregister: failWith("FORBIDDEN"), close() {} });
     await expect((await announce())[Symbol.asyncDispose]()).rejects.toMatchObject({ code: "FORBIDDEN" });

@@ -439,6 +439,19 @@ describe("a discovery that has worked, and is then refused,", () => {
     expect(await delays(() => ({ liveMs: 10 }))).toEqual(ORDINARY);
   });
 
+  it("backs off until a session outlasts the delay before it", async () => {
+    expect(await delays(() => ({ liveMs: 1_000 }))).toEqual([500, 500, 500, 500, 500, 500, 500]);
+    expect(await delays(() => ({ liveMs: 500 }))).toEqual(ORDINARY);
+  });
+
+  it("does not count the delay after an outage as that of a refusal", async () => {
+    const seen = await delays((number) => ({
+      isOutage: number > 0 && number < 5,
+      ...(number % 5 === 0 && { liveMs: 600 }),
+    }));
+    expect(seen.slice(4, 6)).toEqual([8_000, 500]);
+  });
+
   it("has the shortest delay each time that its token expires", async () => {
     expect(await delays(() => ({ liveMs: 4_000 }))).toEqual(ORDINARY.map(() => 500));
   });

@@ -200,6 +200,21 @@ describe("the reports of a balancer", () => {
     expect(reports).toEqual([]);
   });
 
+  it.each([
+    ["succeeded", 1_000, "much slower than the others"],
+    ["rejected", 10, "rejects calls that the others accept"],
+  ] as const)("name an instance whose calls have %s after %i ms as throttled", async (end, ms, why) => {
+    const { clock, list, orders, reports } = await following();
+    await list("a:1", "b:1", "c:1", "d:1", "e:1");
+    while (reports.length === 0 && clock.now() < 100_000) {
+      const picked = await orders.pick();
+      await clock.skip(picked.host === "a" ? ms : 10);
+      picked[picked.host === "a" ? end : "succeeded"]();
+    }
+    const message = expect.stringMatching(`a:1 is throttled, because it .*${why}.*few calls`);
+    expect(reports).toMatchObject([{ code: "UNAVAILABLE", message }]);
+  });
+
   it("are process warnings by default", async () => {
     const emitted = warnings();
     const { list } = await following({ report: undefined });

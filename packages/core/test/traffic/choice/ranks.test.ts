@@ -2,6 +2,8 @@ import { describe, expect, it } from "vitest";
 import { seededRandom } from "../../../../testkit/src/seeded-random.js";
 import { VirtualClock } from "../../../../testkit/src/virtual-clock.js";
 import { normalizeListing } from "../../../src/adapter/index.js";
+import { inMemoryDiscovery } from "../../../src/index.js";
+import { prefer } from "../../../src/traffic/index.js";
 import { type Outcome, type PickRules, preferred, Upstreams } from "../../../src/traffic/internal.js";
 
 type Instances = Record<string, Record<string, string>>;
@@ -75,6 +77,11 @@ describe("instances of several ranks", () => {
     expect(shares()).toEqual(expected);
     const roughly = Object.entries(expected).map(([group, share]) => [group, expect.closeTo(share, -1.5)]);
     expect(shares(true)).toEqual(Object.fromEntries(roughly));
+  });
+
+  it("count only ready instances for prefer, whose lookup chooses like its subscription", async () => {
+    const listing = listingOf({ a: { ready: "false" }, b: SECOND, c: { priority: "2" } });
+    expect(await prefer(inMemoryDiscovery(listing)).lookup()).toEqual(listing.slice(0, 2));
   });
 
   it("divide keys by weight, whatever the zone of the client is", () => {
@@ -267,4 +274,24 @@ it("an instance that has left the listing without calls in flight returns with n
   end("a", "failed");
   for (const next of [[], listing]) upstreams.set(next);
   expect(statusOf("a")).toMatchObject({ failures: 0, totals: { calls: 0 } });
+});
+
+it.each([
+  [0, 1_000],
+  [1, 125],
+])("after %i failures in the last 100 calls of the service, an ejection lasts %i ms", (failures, ejectedForMs) => {
+  const { eject, end, statusOf } = choosing({ a: {}, x: {} });
+  end("a", "failed", failures);
+  end("a", "ok", 50);
+  eject("x");
+  expect(statusOf("x")?.ejectedForMs).toBe(ejectedForMs);
+});
+
+it("two instances that fail in turn are ejected only after ten failures each", () => {
+  const { end, statusOf } = choosing({ a: {}, x: {} });
+  const isEjected = Array.from({ length: 10 }, () => {
+    for (const host of ["a", "x"]) end(host, "failed");
+    return statusOf("x")?.ejectedForMs !== 0;
+  });
+  expect(isEjected.indexOf(true)).toBe(9);
 });

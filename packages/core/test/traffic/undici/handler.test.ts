@@ -46,7 +46,7 @@ function intercepting({ key }: Pick<UndiciInterceptorOptions, "key"> = {}, names
     await clock.advance(0);
     return error;
   };
-  return { agent, dispatch, refuse, request, sent, status };
+  return { agent, dispatch, orders, refuse, request, sent, status };
 }
 
 describe("the handler of a request", () => {
@@ -178,6 +178,60 @@ it.each([
   const { request, status } = intercepting();
   (await request({})).onResponseStart(null, code, { "content-type": type });
   expect(await status()).toEqual(expected);
+});
+
+describe("a balancer of the program", () => {
+  /** Calls its only instance, and passes no attempt to the work. */
+  function calling(names: string[], key?: UndiciInterceptorOptions["key"]) {
+    const calls: unknown[][] = [];
+    const balancerOf = (name: string) => ({
+      async call(work: (target: object) => unknown, options: unknown) {
+        calls.push([name, options]);
+        await work({ address: "a:1" });
+      },
+    });
+    const agent = {
+      dispatch(_: unknown, events: ResponseHandler) {
+        events.onResponseStart?.(null, 404, {});
+        events.onResponseEnd?.();
+        return true;
+      },
+    };
+    const services = Object.fromEntries(names.map((name) => [name, balancerOf(name)]));
+    const dispatch = undiciInterceptor(services as never, { agent, key })<RequestOptions, ResponseHandler>(() => false);
+    const onResponseEnd = vi.fn();
+    dispatch({ origin: "https://orders", path: "/" }, { onResponseEnd });
+    expect(onResponseEnd).toHaveBeenCalledOnce();
+    return calls;
+  }
+
+  it.each([
+    [null, undefined],
+    [0, { key: 0 }],
+  ])("gets for the key %j the options %j", (key, options) => {
+    expect(calling(["orders"], () => key)).toEqual([["orders", options]]);
+  });
+
+  it.each([
+    ["orders", "orders:443"],
+    ["orders:443", "orders"],
+  ])("for orders gets the requests to https://orders among %s and %s", (...names) => {
+    expect(calling(names)).toEqual([["orders", undefined]]);
+  });
+});
+
+it.each([
+  { code: 199, paused: true, inRow: 1 },
+  { code: 200, paused: true, inRow: 0 },
+  { code: 200, paused: false, inRow: 2 },
+])("a timeout after the status $code, paused: $paused, turns one failure in a row into $inRow", async (row) => {
+  const { orders, request } = intercepting();
+  (await orders.pick()).failed();
+  const events = await request({});
+  events.onResponseStart(null, row.code, {});
+  events.onResponseError({ aborted: true, paused: row.paused }, new DOMException("", "TimeoutError"));
+  await request({});
+  expect(orders.explain()[0]?.failures).toBe(row.inRow);
 });
 
 describe("the names of services", () => {
