@@ -220,10 +220,8 @@ export class JoinScheduler implements AsyncDisposable {
 
   #listed(listing: Listing, report: (problem: unknown) => void): void {
     this.#hasListing = true;
-    callSafely(() => {
-      this.#onListing(listing);
-      this.#tell({ kind: "listed", listing });
-    }, report);
+    callSafely(() => this.#onListing(listing), report);
+    callSafely(() => this.#tell({ kind: "listed", listing }), report);
   }
 
   /** Handles events one at a time, even if a joiner causes another event during its call. */

@@ -52,3 +52,13 @@ it("an attempt counts as failed if the error of the joiner cannot be read", asyn
   const world = await new SchedulerWorld({ joiner: { join: () => Promise.reject(error) } }).start(A);
   expect(world.scheduler.explain().totals?.failures).toEqual({ NO_ANSWER: 1 });
 });
+
+it("a listener for listings that throws does not keep the node from joining", async () => {
+  const world = new SchedulerWorld();
+  world.discovery.set([A]);
+  world.scheduler.start(() => {
+    throw new Error("out of order");
+  });
+  await world.clock.advance(0);
+  expect(world.joiner.tried).toEqual([A]);
+});
