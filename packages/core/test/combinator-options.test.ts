@@ -18,6 +18,16 @@ import { world } from "./support/world.js";
 const SELF = { host: "me", port: 1 };
 
 describe("the options of combinators", () => {
+  it.each<[string, (source: ServiceDiscovery, ms: number) => unknown]>([
+    ["settleMs", (source, settleMs) => merge([source], { settleMs })],
+    ["patienceMs", (source, patienceMs) => fallback([source], { patienceMs })],
+    ["firstListingMs", (source, firstListingMs) => supervise(source, { firstListingMs })],
+    ["maxWaitMs", (source, maxWaitMs) => debounce(source, 1, { maxWaitMs })],
+  ])("take only a duration as %s", (option, combine) => {
+    for (const ms of [0, Infinity]) combine(world().a, ms);
+    for (const ms of [-1, Number.NaN, "1s" as never]) expect(() => combine(world().a, ms)).toThrow(`${option} must be`);
+  });
+
   it.each<[string, (source: ServiceDiscovery, options: never) => unknown]>([
     ["merge", (source, options) => merge([source], options)],
     ["fallback", (source, options) => fallback([source], options)],

@@ -31,6 +31,7 @@ export function debounce<D extends ServiceDiscovery>(
   checkOptionNames("debounce", options, ["maxWaitMs"]);
   const { clock = systemClock, maxWaitMs = 5 * quietMs } = options;
   requireOption("debounce", "quietMs", quietMs >= 0, "at least 0");
+  requireOption("debounce", "maxWaitMs", maxWaitMs >= 0, "at least 0");
   return derive(discovery, {
     clock,
     subscribe(request) {

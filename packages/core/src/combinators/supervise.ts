@@ -1,4 +1,4 @@
-import { type DiscoveryError, ended, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
+import { type DiscoveryError, ended, requireOption, timedOut, toDiscoveryError } from "../contract/discovery-error.js";
 import type { Listing, ServiceDiscovery } from "../contract/service-discovery.js";
 import type { SessionRequest } from "../define/discovery-definition.js";
 import { seriesReader } from "../define/series-reader.js";
@@ -48,6 +48,7 @@ export function supervise<D extends ServiceDiscovery>(
   options: SuperviseOptions = {},
 ): SupervisedDiscovery<D> {
   checkOptionNames("supervise", options, SUPERVISE_OPTIONS);
+  requireOption("supervise", "firstListingMs", (options.firstListingMs ?? 0) >= 0, "at least 0");
   if (isSupervised(discovery)) {
     if (options.onChange) discovery.watchStatus(options.onChange);
     return discovery as unknown as SupervisedDiscovery<D>;

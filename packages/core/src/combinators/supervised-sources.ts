@@ -27,7 +27,8 @@ export function superviseAll<O extends WaitingOptions>(
   ];
   requireOption(combinator, "its first argument", given.length > 0, "a discovery");
   checkOptionNames(combinator, options, [ownOption, ...SUPERVISE_OPTIONS]);
-  const { [ownOption]: _own, ...supervising } = options as Partial<O>;
+  const { [ownOption]: ownMs, ...supervising } = options as Partial<O>;
+  requireOption(combinator, ownOption, Number(ownMs ?? 0) >= 0, "at least 0");
   const sources = given.map((source) => supervise(source, supervising));
   const name = `${combinator}(${sources.map((source) => source.name).join(", ")})`;
   const { clock = systemClock } = options;
