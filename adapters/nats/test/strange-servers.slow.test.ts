@@ -60,7 +60,8 @@ describe("wrong servers", () => {
       patient.announce(SELF, { signal }).catch((error) => error),
       patient.subscribe({ signal })[Symbol.asyncIterator]().next(),
     ];
-    await expect.poll(() => open.size).toBe(3);
+    // The lookup and the subscription share one.
+    await expect.poll(() => open.size).toBe(2);
     const reason = new Error("enough");
     abort.abort(reason);
     expect(await Promise.all(outcomes)).toEqual([reason, reason, { done: true, value: undefined }]);
