@@ -15,7 +15,8 @@ function open(...agents: Record<string, Route>[]) {
   const clients = agents.map((routes) => new RoutedClient({ ...WORKS, ...routes }));
   const idleClosed: number[] = [];
   const connections = clients.map((client, position) => ({
-    ...{ client, server: `http://agent-${position}` },
+    client,
+    server: `http://agent-${position}`,
     closeIdle: () => void idleClosed.push(position),
     close() {},
   }));

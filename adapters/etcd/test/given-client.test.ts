@@ -25,7 +25,10 @@ function open(more: Partial<EtcdDiscoveryOptions> = {}, etcd = new MemoryEtcd(),
   onTestFinished(() => clock.settle(discovery[Symbol.asyncDispose]()));
   const problems: Error[] = [];
   return {
-    ...{ clock, discovery, etcd, problems },
+    clock,
+    discovery,
+    etcd,
+    problems,
     announce: () => clock.settle(discovery.announce(SELF, { report: (problem) => void problems.push(problem) })),
     async subscribe() {
       const session: { listing: Listing; error?: unknown; stream: Stream } = {

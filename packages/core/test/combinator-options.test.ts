@@ -79,7 +79,10 @@ describe("the error of a combinator whose sources all fail", () => {
       const cause = [new DiscoveryError(one, "first"), new DiscoveryError(two, "second")];
       [a.outage, b.outage] = cause;
       await expect(merge(a, b).lookup()).rejects.toMatchObject({
-        ...{ code: one, retryable, cause, adapter: "merge(a, b)" },
+        code: one,
+        retryable,
+        cause,
+        adapter: "merge(a, b)",
         message: expect.stringMatching(/first \| second/),
       });
     },
@@ -92,7 +95,9 @@ describe("an announcement through a combinator", () => {
     const setters: ((isHealthy: boolean) => void)[] = [];
     const source = (name: string) =>
       defineDiscovery({
-        ...{ name, clock, lookup: async () => [] },
+        name,
+        clock,
+        lookup: async () => [],
         async announce(_, { onHealth }) {
           setters.push((isHealthy) => onHealth?.(isHealthy));
           return { withdraw: async () => {} };
