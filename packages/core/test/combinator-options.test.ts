@@ -126,7 +126,9 @@ describe("an announcement through a combinator", () => {
   it("gives a slow source the latest readiness, and reports if that source cannot change its record", async () => {
     const { a, b, clock, options } = world();
     const slow = (name: string, announce: () => Promise<Announcement>) => ({
-      ...{ name, lookup: a.lookup, subscribe: a.subscribe },
+      name,
+      lookup: a.lookup,
+      subscribe: a.subscribe,
       announce: () => sleep(clock, 100).then(announce),
     });
     const fixed = slow("fixed", async () => ({ instance: SELF, [Symbol.asyncDispose]: async () => {} }));

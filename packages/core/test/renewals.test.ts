@@ -23,7 +23,10 @@ function registry(steps: Steps = {}, timings: Pick<RegistrationDefinition, "rene
   const names = ["register", "unregister", ...Object.keys(steps)];
   const registration = { ...timings, ...Object.fromEntries(names.map((name) => [name, step(name)])) };
   const discovery = defineDiscovery({
-    ...{ name: "acme", clock, random: noJitter, lookup: async () => [] },
+    name: "acme",
+    clock,
+    random: noJitter,
+    lookup: async () => [],
     registration: registration as RegistrationDefinition,
   });
   const problems: DiscoveryError[] = [];

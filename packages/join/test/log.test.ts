@@ -110,7 +110,13 @@ describe("the problems of a discovery", () => {
     discovery.fail(new DiscoveryError("UNAVAILABLE", "down"));
     await world.clock.advance(100.6);
     expect(world.scheduler.explain().discovery).toStrictEqual({
-      ...{ name: "manual", state: "retrying", listed: 0, listingAgeMs: 101, problems: 1, failures: 1, retryInMs: 400 },
+      name: "manual",
+      state: "retrying",
+      listed: 0,
+      listingAgeMs: 101,
+      problems: 1,
+      failures: 1,
+      retryInMs: 400,
       lastError: { code: "UNAVAILABLE", message: "down" },
       lastProblem: { code: "TIMED_OUT", message: "slow" },
     });

@@ -76,7 +76,10 @@ describe("the whole explanation", () => {
     void world.scheduler.join(parseEndpoint(A)).catch(() => {});
     expect(world.scheduler.explain()).toStrictEqual({
       situation: { code: "TRYING", message: expect.stringContaining("1 endpoint ") },
-      ...{ members: 1, attemptsUnderWay: 1, maxConcurrentJoins: 3, leftOut: 0 },
+      members: 1,
+      attemptsUnderWay: 1,
+      maxConcurrentJoins: 3,
+      leftOut: 0,
       totals: { attempts: 1, failures: {} },
       endpoints: [{ endpoint: A, state: "attempting", listed: false, requested: true, attempts: 1 }],
     });

@@ -101,7 +101,12 @@ it.each<[keyof Picked, inRow: number, total: number]>([
   picked.failed();
   expect(orders.explain()).toEqual([
     {
-      ...{ address: "[fd00::1]:1", load: 0, failures, isDoubted: false, ejectedForMs: 0, isThrottled: false },
+      address: "[fd00::1]:1",
+      load: 0,
+      failures,
+      isDoubted: false,
+      ejectedForMs: 0,
+      isThrottled: false,
       totals: { calls: 2, failures: total, repetitions: 0, ejections: 0, throttles: 0 },
     },
   ]);
